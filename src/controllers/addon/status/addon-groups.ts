@@ -32,15 +32,19 @@ export function groupedAddons(addons: readonly AddonStatus[], bytes: number): re
   return [...groups.values()];
 }
 
+/** Decodes one of `AddonGroup.addons`. */
+export function decodeEntry(entry: string): Pick<AddonStatus, "name" | "objects" | "converged" | "ready"> {
+  const [objects, converged, ready, ...name] = entry.split(" ");
+  return { name: name.join(" "), objects: Number(objects), converged: Number(converged), ready: Number(ready) };
+}
+
 /** Decodes the compact entries in a stored status's `moreAddons`, and adds them to its `addons` list. */
 export function withGroupedAddons({ moreAddons, ...report }: StatusReport): StatusReport {
   if (moreAddons === undefined) return report;
   const more = moreAddons.flatMap(({ addons, ...shared }) =>
-    addons.map((entry): AddonStatus => {
-      const [objects, converged, ready, ...name] = entry.split(" ");
-      const counts = { objects: Number(objects), converged: Number(converged), ready: Number(ready) };
-      return { ...addonNamed(name.join(" "), []), ...shared, ...counts };
-    }),
+    addons
+      .map(decodeEntry)
+      .map(({ name, ...counts }): AddonStatus => ({ ...addonNamed(name, []), ...shared, ...counts })),
   );
   const { leftOut: { addons: omitted = 0, ...others } = {}, ...rest } = report;
   const leftOut = { ...others, ...(omitted > more.length && { addons: omitted - more.length }) };

@@ -26,8 +26,8 @@ export class ChangeMemory {
   restore(text: string | undefined): void {
     const before = parsed(text);
     this.#all = merged(noted(before), this.#all);
-    const { files, reverted, recent, addons } = before;
-    this.#edits = unappliedEditsIn(addons);
+    const { files, reverted, recent } = before;
+    this.#edits = unappliedEditsIn(before);
     const notes = [...(Array.isArray(recent) ? recent.filter(isNote) : []), ...this.#recent];
     const distinct = new Map(notes.map((note) => [canonicalJson({ ...note }), note]));
     this.#recent = [...distinct.values()].sort((a, b) => compareText(a.at, b.at)).slice(-MAX_RECENT);

@@ -1,29 +1,34 @@
 // A leader with outdated files cannot see whether an edit of an add-on waits or has failed, so it repeats what the last
 // leader reported. Otherwise `keelson rollback ADDON` would go back one version too far, or not far enough. Pure.
 import * as v from "valibot";
+import type { JsonObject } from "../../../object/index.ts";
+import { decodeEntry } from "./addon-groups.ts";
 import type { AddonStatus } from "./status-reports.ts";
 
 /** The fields of an add-on's status that describe an edit which is not applied. */
 export type UnappliedEdit = Pick<AddonStatus, "pending" | "blocked" | "errorDigest" | "renamedTo">;
 
 const FLAG = v.exactOptional(v.literal(true));
-const ADDON = v.object({
-  name: v.string(),
+const FIELDS = {
   stage: v.optional(v.string()),
   pending: FLAG,
   blocked: FLAG,
   errorDigest: v.exactOptional(v.string()),
   renamedTo: v.exactOptional(v.array(v.string())),
-});
-const ADDONS = v.fallback(v.array(ADDON), []);
+};
+const ADDONS = v.fallback(v.array(v.object({ ...FIELDS, name: v.string() })), []);
+const GROUPS = v.fallback(v.array(v.object({ ...FIELDS, addons: v.array(v.string()) })), []);
 
 /**
- * Reads the edits from the field `addons` of a stored status. A damaged list has none. A pinned add-on is assumed to have one:
+ * Reads the edits from a stored status. A damaged list has none. A pinned add-on is assumed to have one:
  * if it is resumed, that edit still waits for a leader with the newest files.
  */
-export function unappliedEditsIn(addons: unknown): ReadonlyMap<string, UnappliedEdit> {
+export function unappliedEditsIn(status: JsonObject): ReadonlyMap<string, UnappliedEdit> {
+  const grouped = v
+    .parse(GROUPS, status.moreAddons)
+    .flatMap(({ addons, ...shared }) => addons.map((entry) => ({ ...shared, name: decodeEntry(entry).name })));
   const edits = new Map<string, UnappliedEdit>();
-  for (const { name, stage, ...edit } of v.parse(ADDONS, addons)) {
+  for (const { name, stage, ...edit } of [...v.parse(ADDONS, status.addons), ...grouped]) {
     if (stage === "pinned" || stage === "rolled-back") edits.set(name, { ...edit, pending: true, blocked: true });
     else if (Object.keys(edit).length > 0) edits.set(name, edit);
   }
