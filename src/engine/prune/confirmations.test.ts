@@ -9,34 +9,47 @@ import { desired, desiredSet, judgeIn, live, pruneContext } from "../samples.cas
 import { RemovalJudge } from "./removal-judge.ts";
 
 const KINDS = ["ConfigMap", "Secret"].map((kind) => ({ group: "", version: "v1", kind }));
+/** A source whose files are still being written. */
+const CHANGING = { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => Infinity };
 const mistyped = live({}, { mistypedMark: "x" });
 const shared = { ...mistyped, keeper: { manager: "flux", isOtherSet: false } };
 
 /** A leader that starts from `state` and finds these removed objects. */
 function leader(
   records: readonly LiveRecord[],
-  given: { state?: object; limit?: number; policy?: RemovalPolicy } = {},
+  given: { state?: object; limit?: number; policy?: RemovalPolicy; arriving?: string } = {},
 ) {
   const clock = new ManualClock();
   const objects = new Objects({ queue: { add: () => {} }, onStatus: () => {}, jobs: new FinishedJobs(clock) });
   const limit = { kind: "count", count: given.limit ?? 250 } as const;
   const prune = { kinds: KINDS, allKinds: false, isOff: false, legacy: "hold", limit, settleMs: 0 } as const;
   const ports = { clock, prune, objects, requests: { obstacleTo: async () => undefined }, isExecuting: () => true };
-  const judge = new RemovalJudge(ports, given.state as EngineState | undefined);
-  const set = desiredSet([desired({ name: "other" })], { policies: { pending: [], of: () => given.policy ?? {} } });
+  const source = given.arriving === undefined ? undefined : { ...CHANGING, scanNow: async () => {} };
+  const pending = source
+    ? [{ addon: given.arriving!, digest: "", isNew: true, isDelayed: false, state: "soon", reason: "" } as const]
+    : [];
+  const judge = new RemovalJudge({ ...ports, source }, given.state as EngineState | undefined);
+  const set = desiredSet([desired({ name: "other" })], { policies: { pending, of: () => given.policy ?? {} } });
   judge.take(set);
   objects.take(set, []);
   for (const each of records) objects.put(each, { source: "w" });
   return {
     judge,
+    declare: (...names: string[]) => {
+      const next = desiredSet(
+        ["other", ...names].map((name) => desired({ name })),
+        { policies: set.policies },
+      );
+      judge.take(next);
+      objects.take(next, []);
+    },
     outcomes: () => [...judge.judge().values()].map((each) => (each.kind === "kept" ? each.filter : each.kind)),
     state: (): object => JSON.parse(JSON.stringify(judge.state(true, () => false))),
   };
 }
 
 it("lists an object that was removed a while ago also during a brief wait", () => {
-  const source = { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => Infinity };
-  const judged = (now: number) => judgeIn([live({})], pruneContext({ source, now })).get(live({}).key);
+  const judged = (now: number) => judgeIn([live({})], pruneContext({ source: CHANGING, now })).get(live({}).key);
 
   expect(judged(1_000)).not.toHaveProperty("isOverdue");
   expect(judged(60_000)).toMatchObject({
@@ -81,6 +94,28 @@ describe("a confirmation", () => {
     expect(state).toMatchObject({ passedOver: [b.uid] });
     expect(leader([b], { limit: 1, state }).outcomes()).toEqual(["not-confirmed"]);
     expect(leader([b], { limit: 1, state }).state()).toMatchObject({ passedOver: [b.uid] });
+  });
+
+  describe("while the object's package is copied back", () => {
+    const [a, b] = [live({ name: "a" }), live({ name: "b" }, { package: "db" })];
+    const held = () => leader([a, b], { limit: 1 }).state();
+
+    it("is stored for the previous release", () => {
+      expect(leader([b], { state: held(), arriving: "db" }).state()).toMatchObject({ passedOver: [b.uid] });
+    });
+
+    it.each([
+      ["ends with the return if its reason ends only now", held, undefined],
+      ["stays if its reason had ended under the last leader", () => leader([b], { state: held() }).state(), [b.uid]],
+    ])("%s", (_, stored, expected) => {
+      const next = leader([b], { state: stored(), arriving: "db" });
+      next.state();
+
+      next.declare("b");
+      next.declare();
+
+      expect((next.state() as EngineState).passedOver).toEqual(expected);
+    });
   });
 
   it("of an earlier release covers every finding", () => {

@@ -2,6 +2,7 @@ import { addonOf } from "../../manifest/index.ts";
 import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
+import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Removal } from "../step.ts";
 import { isWholePackage, packageKey, type Version } from "./changes.ts";
 import { Confirmations } from "./confirmations.ts";
@@ -46,14 +47,15 @@ export class PruneMemory {
   #suspended: readonly Pending[] = [];
   /** The keys of the objects that the source lacked, according to the last leader. This node's files may be older. */
   #wereMissing: ReadonlySet<string> = new Set();
-  /** The uids of the removed objects that the rule `not-confirmed` held in the last {@link state}. */
-  #notConfirmed: readonly string[] = [];
+  /** The uids of the removed objects that still need a confirmation if they are desired for a while. */
+  #notConfirmed: readonly string[];
 
   constructor(situation: Situation, state: EngineState | undefined, isInitialSearch: boolean) {
     const { inventory, prune } = situation;
     this.#situation = situation;
     inventory.open(state?.missing, { isPruned: (key) => isPrunable(prune, parseRefKey(key)), isInitialSearch });
-    inventory.requireConfirmation(state?.passedOver);
+    this.#notConfirmed = state?.passedOver ?? [];
+    inventory.requireConfirmation(this.#notConfirmed);
     this.#takeOverChanges(state);
     this.confirmations = new Confirmations(inventory, state?.confirmed, state?.confirmedFindings);
   }
@@ -122,13 +124,13 @@ export class PruneMemory {
 
   /** Merges the state that another leader has stored in the meantime, so that held prunes stay held. */
   remember(state: EngineState): void {
-    const { missing, passedOver } = state;
+    const { missing, passedOver = [] } = state;
     this.#takeOverChanges(state);
     this.#situation.changes.takeErrors(new Set(this.#errors), true);
     this.#isFirstChange = true;
     this.#undoubted = new Set();
     this.#suspended = [];
-    this.#notConfirmed = [];
+    this.#notConfirmed = passedOver;
     this.#situation.inventory.merge(missing);
     this.#situation.changes.includeHidden();
     this.#situation.inventory.requireConfirmation(passedOver);
@@ -160,8 +162,10 @@ export class PruneMemory {
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
-    this.#notConfirmed = this.#unconfirmedOf(removals, isOpen);
-    const passedOver = [...new Set([...inventory.unseen, ...this.#notConfirmed])].sort();
+    const unconfirmed = unconfirmedIn(removals);
+    this.#notConfirmed = this.#lastingHolds(unconfirmed, isOpen);
+    // The previous Keelson release does not know `needsConfirmation`, and would delete these objects without this list.
+    const passedOver = [...new Set([...inventory.unseen, ...unconfirmed.map(({ uid }) => uid)])].sort();
     const uids = new Set(ours.map(({ uid }) => uid));
     return {
       missing,
@@ -172,23 +176,20 @@ export class PruneMemory {
   }
 
   /**
-   * The uids for `EngineState.passedOver`, the stored list of objects that need a confirmation. The previous Keelson release
-   * does not know `needsConfirmation`, and would delete them without that list.
+   * The uids of those `unconfirmed` objects whose hold outlasts their return to the desired set.
    *
    * While files are changing, the objects of a pending package are not added. If it is being copied back, their hold has ended
    * only a moment before they are desired again, and must not carry over to its next upgrade.
    */
-  #unconfirmedOf(removals: readonly Removal[], isChanging: boolean): readonly string[] {
+  #lastingHolds(unconfirmed: readonly LiveRecord[], isChanging: boolean): readonly string[] {
     const { pending = [] } = this.#situation.objects.desired.policies ?? {};
     const [before, changing] = [
       new Set(this.#notConfirmed),
       new Set(isChanging ? pending.map(({ addon }) => addon) : []),
     ];
-    return removals
-      .filter((removal) => removal.kind === "kept" || removal.kind === "waiting")
-      .filter(({ findings }) => findings?.some(({ rule }) => rule === "not-confirmed"))
-      .filter(({ live }) => before.has(live.uid) || !changing.has(live.package ?? ""))
-      .map(({ live }) => live.uid);
+    return unconfirmed
+      .filter((live) => before.has(live.uid) || !changing.has(live.package ?? ""))
+      .map(({ uid }) => uid);
   }
 
   /** Requires a confirmation for the later deletion of each object that {@link awaitingProtection} finds. Returns their uids. */
@@ -277,6 +278,14 @@ function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollb
   const { isReviewed, keepsData } = policies.of(addonOf(manifest));
   if (isReviewed === true || keepsData === true) return "rollback";
   return policies.isSuspended === true ? "lag" : undefined;
+}
+
+/** The objects that the rule `not-confirmed` holds. */
+function unconfirmedIn(removals: readonly Removal[]): readonly LiveRecord[] {
+  return removals
+    .filter((removal) => removal.kind === "kept" || removal.kind === "waiting")
+    .filter(({ findings }) => findings?.some(({ rule }) => rule === "not-confirmed"))
+    .map(({ live }) => live);
 }
 
 /**
