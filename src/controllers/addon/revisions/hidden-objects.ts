@@ -80,9 +80,7 @@ export async function withHidden(
  * that its own revision lacks.
  */
 export function leavingCopies(desired: DesiredSet, { decisions }: Decided, lagging: Revision | undefined): string[] {
-  const active = [...decisions.all.values()].flatMap(({ version }) =>
-    version.kind === "revision" ? version.revision : [],
-  );
+  const active = decisions.revisions();
   const revisions = new Set(lagging === undefined ? active : [lagging, ...active]);
   const contents = new Map([...revisions].map((each) => [each, new Map(each.contents.map((own) => [own.key, own]))]));
   const isCopyFrom = (revision: Revision, { key, manifest }: RevisionObject): boolean => {

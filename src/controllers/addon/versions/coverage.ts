@@ -223,10 +223,8 @@ function isListedBy(version: Version | undefined, each: Declared, scopes: Scopes
 /** The objects that the engine reconciles: from the revision for rolled-back add-ons, and from the source for all others. */
 export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects): readonly Declared[] {
   const { source } = objects;
-  const revisions = new Set(
-    [...decisions.all.values()].flatMap(({ version }) => (version.kind === "revision" ? [version.revision] : [])),
-  );
-  if (revisions.size === 0) return source;
+  const revisions = decisions.revisions();
+  if (revisions.length === 0) return source;
   const revisionOf = (addon: string, each: Declared): Revision | undefined => {
     const { version } = decisions.of(addon);
     // An automatic rollback does not revert CRDs, because no user has reviewed the rollback.
@@ -240,12 +238,12 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     const [name, pinned] = [addonOf(each.manifest), aliases.get(addonOf(each.manifest))];
     return pinned !== undefined && isListedBy(decisions.of(pinned).version, each, objects) ? pinned : name;
   };
-  const offered = [...revisions]
+  const offered = revisions
     .toSorted((a, b) => a.revision - b.revision)
     .flatMap((revision) => revision.contents.filter((each) => revisionOf(ownerOf(each), each) === revision));
-  const stored = revisions.size === 1 ? offered : onePerObject(offered, decisions, objects);
+  const stored = revisions.length === 1 ? offered : onePerObject(offered, decisions, objects);
   const [restored, running] = [byKey(stored, objects), lastApplied(objects)];
-  const contents = new Map([...revisions].map((revision) => [revision, byKey(revision.contents, objects)]));
+  const contents = new Map(revisions.map((revision) => [revision, byKey(revision.contents, objects)]));
   const versionOf = (each: Declared): Declared | undefined => {
     const [[key], addon, moved] = [keysOf(each, objects), addonOf(each.manifest), moves.get(each)];
     // The rollback that the object was assigned to may just have ended, replaced by one under the add-on's new name.

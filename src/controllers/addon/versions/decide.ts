@@ -297,6 +297,12 @@ export class Decisions {
     return [...this.all.values()].some(test);
   }
 
+  /** The stored revisions that add-ons run, each once. */
+  revisions(): readonly Revision[] {
+    const all = [...this.all.values()].flatMap(({ version }) => (version.kind === "revision" ? version.revision : []));
+    return [...new Set(all)];
+  }
+
   /** The add-ons whose decision has this `stage`. */
   in(stage: Stage): ReadonlySet<string> {
     return new Set([...this.all].flatMap(([addon, each]) => (each.stage === stage ? [addon] : [])));

@@ -133,10 +133,7 @@ function withheldOf(
 function releasesOf(decided: Pick<Decided, "directory" | "decisions">): DesiredInput["releases"] {
   const views = new Map(decided.directory.packages.map((view) => [view.name, view]));
   // A chart that runs a revision may be missing from this node's files.
-  const revisions = [...decided.decisions.all.values()].flatMap(({ version }) =>
-    version.kind === "revision" ? version.revision : [],
-  );
-  const stored = [...new Set(revisions)].flatMap(({ renders = {} }) => Object.keys(renders));
+  const stored = decided.decisions.revisions().flatMap(({ renders = {} }) => Object.keys(renders));
   return new Map(
     [...new Set([...views.keys(), ...stored])].flatMap((name) => {
       const { renderId, succeededJobs, state, rendered, input: files } = views.get(name) ?? {};
