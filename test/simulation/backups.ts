@@ -56,7 +56,7 @@ export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
     isToggle: true,
     variants: ["all", "all", "records"],
     play: async (simulation, _, { how }) => {
-      if (!isPlain(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+      if (!isPlain(simulation) || simulation.disturbed.isNodeDown) return;
       await simulation.both(async (world) => {
         const older = backups.get(world);
         if (older === undefined) return void backups.set(world, await backupOf(world));

@@ -136,7 +136,7 @@ function isRevert({ sources, published, source, addons, disturbed }: Simulation)
  * any other process the reverted files look outdated, because the node that is down still has the newer files.
  */
 function needsRunningLeader(simulation: Simulation): boolean {
-  return isRevert(simulation) && simulation.disturbed.nodes.some(({ isDown }) => isDown);
+  return isRevert(simulation) && simulation.disturbed.isNodeDown;
 }
 
 /**

@@ -32,7 +32,7 @@ const protectHook: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
  */
 const moveHookObject: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
   const { disturbed: world } = simulation;
-  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || world.isNodeDown) return;
   const addon = new ExtraAddon(simulation, "Layout/hook-object", "chart", ["hook-secret"]);
   const host = `${addon.id}-host`;
   const files = { [`addons/${host}/a.yaml`]: tinyAddon(host, "1") };

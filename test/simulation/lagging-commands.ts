@@ -7,8 +7,6 @@ import type { Simulation, StepKind } from "./simulation.ts";
 
 const CHECK = "Writer/rollback-target";
 
-const isNodeDown = ({ disturbed }: Simulation): boolean => disturbed.nodes.some(({ isDown }) => isDown);
-
 /** Runs `act` while the node that is down leads, and then updates that node. */
 async function whileLagging(simulation: Simulation, act: () => Promise<unknown>): Promise<void> {
   const { offline } = simulation;
@@ -26,7 +24,7 @@ const commandDuringLag: StepKind["play"] = async (simulation, addon, { how = "",
   const isNameGone =
     simulation.running(addon) === undefined && !["rollback", "rollback-set", "resume/all"].includes(how);
   await (hasOutdatedNode(simulation) && !isNameGone ? whileLagging(simulation, act) : act());
-  if (!isNodeDown(simulation)) await lag(simulation, 0);
+  if (!simulation.disturbed.isNodeDown) await lag(simulation, 0);
 };
 
 /**
@@ -34,7 +32,7 @@ const commandDuringLag: StepKind["play"] = async (simulation, addon, { how = "",
  * between. The outdated node leads from the first command, or from the second if `n` is odd.
  */
 const renewDuringLag: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
-  if (!isIdle(simulation) || isNodeDown(simulation)) return;
+  if (!isIdle(simulation) || simulation.disturbed.isNodeDown) return;
   const addon = new ExtraAddon(simulation, CHECK, how, how === "chart" ? ["pre-hooks", "generated"] : []);
   const rollBack = (): Promise<void> => addon.run("rollback", addon.id, "--yes");
   await addon.publish(addon.filesOf({ version: 1 }));

@@ -125,7 +125,7 @@ async function writeAlone(simulation: Simulation, node: Node, how: "forced-apply
 export async function throughStaleVolume(simulation: Simulation): Promise<void> {
   const { disturbed: world, machine } = simulation;
   const [first, second] = [world.leader, followers(world)[0]];
-  if (second === undefined || world.nodes.some(({ isDown }) => isDown)) return simulation.publish(world);
+  if (second === undefined || world.isNodeDown) return simulation.publish(world);
   await Promise.all(world.nodes.map((node) => world.stop(node)));
   for (const pod of [first, second]) {
     world.start(pod, undefined, { ...OWN_LEASE, KUBERNETES_SERVICE_HOST: "127.0.0.1" });

@@ -31,7 +31,7 @@ const SEQUENCES: readonly string[] = [1, 2, 3]
  * version that runs must stay. Otherwise that upgrade must be undone. The hidden object must never be deleted.
  */
 const rollBackPartialError: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
-  if (!isIdle(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || simulation.disturbed.isNodeDown) return;
   const addon = new ExtraAddon(simulation, "Truth/rollback-target", n < 3 || how.includes("_") ? "folder" : "file");
   const states = how.split("-");
   const uids = new Set<unknown>();

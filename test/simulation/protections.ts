@@ -60,7 +60,7 @@ function guardedObject(simulation: Simulation) {
  */
 const protectWhilePaused: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
   const { disturbed: world, machine } = simulation;
-  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || world.isNodeDown) return;
   const { text, declare, requireKept } = guardedObject(simulation);
   await declare(text);
   if (how !== "waiting") await world.keelson(["pause", GUARDED]);
@@ -115,7 +115,7 @@ const rollBackProtection: StepKind["play"] = async (simulation, _, { how = "" })
  */
 const protectInactiveVersion: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
   const { disturbed: world } = simulation;
-  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || world.isNodeDown) return;
   const [kind = "", obstacle, form] = how.split("-");
   const addon = new ExtraAddon(simulation, "Truth/protection", kind, ["pre-hooks"]);
   const { id } = addon;
@@ -159,7 +159,7 @@ const overrideProtection: StepKind["play"] = async (simulation, _, { how = "", n
 
 /** Uninstalls an extra chart, which leaves a protected object behind. When the chart returns, its install hook must run again. */
 const reinstallBesideProtected: StepKind["play"] = async (simulation, _, { how, n = 0 }) => {
-  if (!isIdle(simulation) || simulation.disturbed.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || simulation.disturbed.isNodeDown) return;
   const addon = new ExtraAddon(simulation, "Truth/protection", "chart", ["pre-hooks"]);
   const { id } = addon;
   const files = withExtraProtected(addon.filesOf(), 0, how);
@@ -220,7 +220,7 @@ const upgradeWhileEnsured: StepKind["play"] = async (simulation, addon, { how, n
   // `apply --wait` would rightly exit with 0 while the earlier version runs: see laws.md.
   simulation.delivery = undefined;
   await upgrade(simulation, addon, how!);
-  const restarts = n % 2 === 1 && !world.nodes.some(({ isDown }) => isDown);
+  const restarts = n % 2 === 1 && !world.isNodeDown;
   if (restarts) await world.withoutDaemons(() => simulation.settle(1_000));
   await simulation.settle();
   await setMode(undefined);

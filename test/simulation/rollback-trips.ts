@@ -178,7 +178,7 @@ async function returnToRejected(simulation: Simulation, addon: Addon): Promise<v
  */
 const undoOffline: StepKind["play"] = async (simulation, addon, { how, n = 0 }) => {
   const { source, beliefs, calm, disturbed: world } = simulation;
-  if (!isIdle(simulation) || world.nodes.some(({ isDown }) => isDown)) return;
+  if (!isIdle(simulation) || world.isNodeDown) return;
   if (addon.kind === "chart" && n < 3) {
     world.layouts.set(addon.id, { ...world.layoutOf(addon), values: n === 0 ? "overridden" : "edited" });
     await simulation.publishToBoth();

@@ -45,7 +45,7 @@ async function emptyFile(simulation: Simulation, addon: Addon, how: string): Pro
 /** If the disturbed run uses `keelson apply`, checks that it does not report an invalid source as applied. */
 export async function requireFailingApply(simulation: Simulation, why: string): Promise<void> {
   const { disturbed: world, offline } = simulation;
-  if (offline !== "apply" || world.nodes.some(({ isDown }) => isDown)) return;
+  if (offline !== "apply" || world.isNodeDown) return;
   const args = ["apply", "--yes", "--wait", "--timeout=10s"];
   const { code } = await world.withoutDaemons(() => world.keelson(args, world.leader));
   simulation.require(code !== 0, "Truth/apply", `keelson apply --wait exits with 0, but ${why}`);

@@ -19,7 +19,7 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   // Skip the step if there are pins, pauses or errors, because the previous release has its own bugs with those.
   if (machine.previous === undefined || !isPlain(simulation)) return;
   // It records a chart that fails to render like a revert, which makes the files of a node that is down look newer.
-  const isNodeDown = world.nodes.some(({ isDown }) => isDown);
+  const { isNodeDown } = world;
   // It can also count that chart as a part of the next change, whose prunes are then held.
   const removesObjects = how === "objects" || (has(addon, "versioned") && ["version", "image"].includes(how));
   if ((removesObjects || isNodeDown) && simulation.beliefs.hasBrokenNeighbour) return;

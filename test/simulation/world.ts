@@ -92,6 +92,10 @@ export class World {
     return (this.#writes.at(-LOOP.writes) ?? -Infinity) > this.#options.machine.now() - LOOP.withinMs;
   }
 
+  get isNodeDown(): boolean {
+    return this.nodes.some(({ isDown }) => isDown);
+  }
+
   log(line: string): void {
     this.#options.log(line);
   }
