@@ -78,8 +78,10 @@ async function reinstalledRecord(
     refreshed: refresh,
   };
   const { name } = record;
-  if (active !== undefined && isCurrent)
-    return withRender({ ...record, active: undefined }, await withLiveHookSecrets(active, term), randomUUID());
+  if (active !== undefined && isCurrent) {
+    const next = await withLiveHookSecrets({ ...active, succeededJobs: undefined }, term);
+    return withRender({ ...record, active: undefined }, next, randomUUID());
+  }
   if (!(await hasLeftovers(record, term)))
     return renderedRecord({ ...record, active: undefined }, found, { ...context, isReinstalled: true });
   const accepted = acceptedRelease(ports.situation());
