@@ -82,6 +82,8 @@ const moveWhileUnhealthy: StepKind["play"] = async (simulation, addon, { n }) =>
     await simulation.machine.sleep(5_000);
   }
   await simulation.settle();
+  // The giver's second upgrade races with the Job of its first. A Job that still runs is updated instead of run again.
+  if (has(giver, "job")) simulation.compareFromHere();
   requireKept(simulation, addon);
 };
 
