@@ -186,7 +186,7 @@ export class RevisionRecorder {
         : hasWaited && this.#newest?.unapplied?.includes(addon) === true;
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), "replaced").catch(() => {});
     this.#hiddenObjects = withLeaving(this.#hiddenObjects, this.#ports.engine.desired, desired);
-    await unrecorded.declaring(desired, changed);
+    await unrecorded.declaring(desired, changed, this.#ports.lag.lag !== undefined);
   }
 
   /**

@@ -1,4 +1,4 @@
-import { expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { UnrecordedVersions } from "./unrecorded-versions.ts";
 
 const object = (name: string, digest: string, mode = "Reconcile") => ({
@@ -6,7 +6,8 @@ const object = (name: string, digest: string, mode = "Reconcile") => ({
   mode,
   manifest: { origin: { file: `${name}/objects.yaml` }, package: { name } },
 });
-const setOf = (objects: object) => ({ objects: new Map(Object.entries(objects)) }) as never;
+const setOf = (objects: object) =>
+  ({ objects: new Map(Object.entries(objects).map(([key, each]) => [key, { key, ...each }])) }) as never;
 
 it("counts no change for a package that becomes the first to declare a shared Namespace", async () => {
   const versions = new UnrecordedVersions({ store: { list: async () => [] } } as never);
@@ -17,4 +18,46 @@ it("counts no change for a package that becomes the first to declare a shared Na
   const changed = versions.changedBy(setOf({ "Namespace/apps": object("web", "web", "EnsureExists"), ...web }));
 
   expect([...changed]).toEqual(["db"]);
+});
+
+describe("a new leader", () => {
+  const [db, web] = [{ "ConfigMap/apps/db": object("db", "1") }, { "ConfigMap/apps/web": object("web", "1") }];
+  const edited = setOf({ ...db, "ConfigMap/apps/web": object("web", "2") });
+  const entry = (name: string) => ({ digest: "1", mode: "Reconcile", file: `${name}/objects.yaml`, package: { name } });
+  const recorded = { "ConfigMap/apps/db": entry("db"), "ConfigMap/apps/web": entry("web") };
+
+  async function lead(desired: never, members: object = recorded) {
+    const store = { list: async () => [{ revision: 7 }], members: async () => new Map(Object.entries(members)) };
+    const changeLog = {
+      clear: () => {},
+      report: ({ fields }: { fields: { error: string } }) => expect.fail(fields.error),
+    };
+    const versions = new UnrecordedVersions({
+      store,
+      changeLog,
+      names: { statusConfigMap: "keelson-status" },
+    } as never);
+    const client = { patch: async () => ({ object: { metadata: {} } }) };
+    await versions.begin({ client, signal: new AbortController().signal } as never, desired, false);
+    return versions;
+  }
+
+  it.each([
+    ["no add-on if they are unchanged", setOf({ ...db, ...web }), false, []],
+    ["the edited add-on", edited, false, ["web"]],
+    ["the removed add-on", setOf(web), false, ["db"]],
+    ["no add-on if they are outdated", edited, true, []],
+  ])("that gets its files late lists %s", async (_, desired, isLagging, expected) => {
+    const versions = await lead({ objects: new Map(), isEmpty: true } as never);
+
+    await versions.declaring(desired, versions.changedBy(desired), isLagging);
+
+    expect(versions.stored?.addons ?? []).toEqual(expected);
+  });
+
+  it("does not list an add-on for a removal that the revision has recorded", async () => {
+    const versions = await lead(edited, { ...recorded, "ConfigMap/apps/old": { ...entry("db"), isLeaving: true } });
+
+    expect(versions.stored?.addons).toEqual(["web"]);
+  });
 });

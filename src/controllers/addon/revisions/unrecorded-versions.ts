@@ -78,34 +78,27 @@ export class UnrecordedVersions {
   /** Compares the desired objects with the newest revision. Call it before the first write of a leadership term. */
   begin(term: Term, desired: DesiredSet, isLagging: boolean): Promise<void> {
     [this.#term, this.#desired, this.#newest, this.#recorded] = [term, desired, undefined, undefined];
-    return this.#update(async (signal) => {
-      const { store } = this.#ports;
-      const newest = (await store.list(signal)).at(-1);
-      if (newest === undefined) return;
-      this.#newest = newest.revision;
-      this.#addons = new Set(unrecordedSince(newest.revision, this.#stored));
-      if (isLagging || desired.isEmpty) return;
-      this.#recorded = desired.objects;
-      if (newest.digest === setDigest(objectsOf(desired))) return;
-      const members = await store.members(newest.revision, signal);
-      this.#recorded = members;
-      this.#add(changedAddons(members, desired, addonOfEntry));
-    });
+    return this.#update((signal) => this.#compareWithRevision(desired, isLagging, signal));
   }
 
-  /** The add-ons that differ between a desired set and the current one. */
+  /** The add-ons that differ between a desired set and the current one. None if this leader has had no files yet. */
   changedBy(desired: DesiredSet): ReadonlySet<string> {
-    if (this.#term?.signal.aborted !== false || this.#desired === undefined) return new Set();
+    if (this.#term?.signal.aborted !== false || this.#desired === undefined || this.#desired.isEmpty) return new Set();
     return changedAddons(this.#desired.objects, desired, ({ manifest }) => addonOf(manifest));
   }
 
   /** Call before a new desired set takes effect, with the result of {@link changedBy}. */
-  async declaring(desired: DesiredSet, changed: ReadonlySet<string>): Promise<void> {
+  async declaring(desired: DesiredSet, changed: ReadonlySet<string>, isLagging: boolean): Promise<void> {
     // Ignore an empty source, because it changes nothing in the cluster. Listing all add-ons as changed would do harm: a
     // leader with outdated files leaves the listed add-ons alone, so it would stop reverting all drift.
     if (desired.isEmpty) return;
+    // A term can begin before the first scan has finished, or before the directory is mounted.
+    const isFirst = this.#desired?.isEmpty === true;
     this.#desired = desired;
-    await this.#update(async () => this.#add(changed));
+    await this.#update(async (signal) => {
+      if (isFirst) await this.#compareWithRevision(desired, isLagging, signal);
+      this.#add(changed);
+    });
   }
 
   /** Called once the desired set `recorded` is stored as the newest revision. */
@@ -114,6 +107,22 @@ export class UnrecordedVersions {
       [this.#newest, this.#recorded] = [revision, recorded.objects];
       this.#addons = changedAddons(recorded.objects, this.#desired ?? recorded, ({ manifest }) => addonOf(manifest));
     });
+  }
+
+  async #compareWithRevision(desired: DesiredSet, isLagging: boolean, signal: AbortSignal): Promise<void> {
+    const { store } = this.#ports;
+    const newest = (await store.list(signal)).at(-1);
+    if (newest === undefined) return;
+    this.#newest = newest.revision;
+    this.#addons = new Set(unrecordedSince(newest.revision, this.#stored));
+    if (isLagging || desired.isEmpty) return;
+    this.#recorded = desired.objects;
+    if (newest.digest === setDigest(objectsOf(desired))) return;
+    const members = await store.members(newest.revision, signal);
+    this.#recorded = members;
+    // The revision has already recorded the removal of an object that only waits for its prune.
+    const compared = [...members].filter(([key, { isLeaving }]) => isLeaving !== true || desired.objects.has(key));
+    this.#add(changedAddons(new Map(compared), desired, addonOfEntry));
   }
 
   #add(addons: Iterable<string>): void {
