@@ -95,6 +95,19 @@ async function crash(world: World, n: number): Promise<void> {
   if (successor !== undefined) await world.elect(successor);
 }
 
+/** Restarts the daemons a few seconds before their add-ons are mounted, so that a leadership term begins without files. */
+async function restartBeforeMount(simulation: Simulation): Promise<void> {
+  const { disturbed: world, machine } = simulation;
+  // An empty directory holds the prunes that are pending, and an error that returns counts as new: see prune.md.
+  const { objects = [], waiting = [] } = (await world.status())?.held ?? {};
+  if (objects.length + waiting.length > 0 || !isPlain(simulation)) return;
+  const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
+  await world.withoutDaemons(async () => world.deliver(Object.fromEntries(overrides)));
+  await machine.sleep(3_000);
+  world.deliver();
+  await machine.sleep(LAG_ENDS_MS);
+}
+
 /** Saves a plan on the leader's node. Undefined if the plan has errors. */
 async function savePlan(world: World, machine: Machine): Promise<{ path: string; plan: Plan } | undefined> {
   // Wait until the files have been unchanged for a while, because `keelson plan` does not wait for files that are being
@@ -286,10 +299,11 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 3,
     hasNumber: true,
-    variants: ["kill", "lease", "restore"],
+    variants: ["kill", "lease", "restore", "late-mount"],
     play: (simulation, _, { how, n }) => {
       const { disturbed: world, beliefs } = simulation;
       if (how === "lease") return world.elect(followers(world)[0] ?? world.leader);
+      if (how === "late-mount") return restartBeforeMount(simulation);
       // Kill the leader instead of restoring a backup if the running version may be missing from the stored revisions. After
       // a restore, Keelson checks each stored render against the live objects. It could not verify that version, and would
       // ask for `keelson adopt`.

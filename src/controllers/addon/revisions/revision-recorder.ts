@@ -85,7 +85,7 @@ export class RevisionRecorder {
   #recorded: Digest | undefined;
   #newest: RevisionSummary | undefined;
   #made = 0;
-  /** The desired set to compare with to find renames: the last settled one, or else the one at the start of the term. */
+  /** The desired set to compare with to find renames: the last settled one, or else the term's first one with files. */
   #baseline: DesiredSet | undefined;
   /** The desired set that was checked last. */
   #seen: DesiredSet | undefined;
@@ -174,6 +174,7 @@ export class RevisionRecorder {
   async declaring(desired: DesiredSet, next: Decided, signal: AbortSignal): Promise<void> {
     const { unrecorded, enforced } = this.#ports;
     const before = enforced();
+    if (this.#baseline?.isEmpty) this.#baseline = desired;
     // A new render is a new version even if its objects are the same, because its hooks may differ.
     const replaced = before === undefined ? [] : replacedRenders(before, next);
     const changed = new Set([...unrecorded.changedBy(desired), ...replaced]);
