@@ -78,8 +78,10 @@ const moveWhileUnhealthy: StepKind["play"] = async (simulation, addon, { n }) =>
   if (giver === undefined || giver.after !== undefined) return;
   const broken = changed(simulation.source, addon.id, { release: edited(simulation, addon, "image") });
   for (const owner of [giver, addon]) {
+    const startedAt = simulation.machine.now();
     await change(simulation, givenTo(broken, owner), addon);
-    await simulation.machine.sleep(5_000);
+    // A slow delivery delays the disturbed run's rollback timer, so let both runs roll back before the move.
+    await (simulation.machine.now() - startedAt > 1_000 ? simulation.settle() : simulation.machine.sleep(5_000));
   }
   await simulation.settle();
   // The giver's second upgrade races with the Job of its first. A Job that still runs is updated instead of run again.

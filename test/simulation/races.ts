@@ -30,7 +30,9 @@ async function upgradeAnd(
   // the prune comes first, and so whether the revision keeps the object: see docs/reference/laws.md.
   // Chance also decides that if release manifests are rolled back just as --prune-settle ends.
   const isAtSettle = how === "rollback" && addon.kind === "manifests" && n === 3;
-  const mayRemove = !isAtSettle && (how !== "revert" || (isPackage(addon) && n > 0));
+  // A render has already waited for --prune-settle, so its prune follows within about 150 ms.
+  const isAtOnce = n <= (addon.kind === "manifests" ? 0 : 1);
+  const mayRemove = !isAtSettle && (how !== "revert" || (isPackage(addon) && !isAtOnce));
   const keeping = !mayRemove && has(addon, "versioned") ? "values" : "version";
   const release = edited(simulation, addon, mayRemove && n % 2 === 1 ? "objects" : keeping);
   const next = changed(source, addon.id, { release });
