@@ -14,7 +14,7 @@ import { refKey } from "../../object/index.ts";
 import { untilAnswered } from "../../runtime/index.ts";
 import { ActiveVersions } from "./active-versions.ts";
 import { DirectoryEvidence } from "./candidates/directory-evidence.ts";
-import { Pipeline } from "./candidates/pipeline.ts";
+import { type AddonSnapshot, Pipeline } from "./candidates/pipeline.ts";
 import { sourceNameOf } from "./candidates/source-facts.ts";
 import { Confirmations } from "./control/confirmations.ts";
 import { Pauses } from "./control/pauses.ts";
@@ -116,7 +116,7 @@ export class SetParts {
       removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),
       onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
     });
-    const files = (): string | undefined => this.pipeline.current?.snapshot.contentDigest;
+    const files = (): AddonSnapshot["snapshot"] | undefined => this.pipeline.current?.snapshot;
     this.unrecorded = new UnrecordedVersions({ ...ports, ...this, node: options.node, files });
     this.nodes = this.#buildNodes();
     this.records = new AddonRecords({ ...this, keepsRevisions: Boolean(revisions?.limit), signal });

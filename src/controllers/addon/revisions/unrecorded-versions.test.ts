@@ -26,14 +26,18 @@ describe("a new leader", () => {
   const entry = (name: string) => ({ digest: "1", mode: "Reconcile", file: `${name}/objects.yaml`, package: { name } });
   const recorded = { "ConfigMap/apps/db": entry("db"), "ConfigMap/apps/web": entry("web") };
 
-  async function lead(desired: never, members: object = recorded) {
-    const store = { list: async () => [{ revision: 7 }], members: async () => new Map(Object.entries(members)) };
+  async function lead(desired: never, members: object = recorded, errorDigests: object = {}) {
+    const store = {
+      list: async () => [{ revision: 7, errorDigests }],
+      members: async () => new Map(Object.entries(members)),
+    };
     const changeLog = {
       clear: () => {},
       report: ({ fields }: { fields: { error: string } }) => expect.fail(fields.error),
     };
     const versions = new UnrecordedVersions({
       store,
+      files: () => ({ problems: [{ file: "dns/typo.yaml" }] }),
       changeLog,
       names: { statusConfigMap: "keelson-status" },
     } as never);
@@ -53,6 +57,16 @@ describe("a new leader", () => {
     await versions.declaring(desired, versions.changedBy(desired), isLagging);
 
     expect(versions.stored?.addons ?? []).toEqual(expected);
+  });
+
+  it.each([
+    ["a recorded error hides", "dns/typo.yaml", { "dns/": "1" }, ["web"]],
+    ["a new error hides", "dns/typo.yaml", {}, ["dns/", "web"]],
+    ["was removed beside a recorded error", "dns/removed.yaml", { "dns/": "1" }, ["dns/", "web"]],
+  ])("compares an object that %s", async (_, file, errorDigests, expected) => {
+    const versions = await lead(edited, { ...recorded, "ConfigMap/apps/dns": { digest: "1", file } }, errorDigests);
+
+    expect(versions.stored?.addons).toEqual(expected);
   });
 
   it("does not list an add-on for a removal that the revision has recorded", async () => {

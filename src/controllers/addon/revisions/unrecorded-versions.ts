@@ -9,7 +9,7 @@ import {
   setDigest,
 } from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
+import { addonOf, type ManifestSnapshot } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { SetNames } from "../state/identity.ts";
@@ -21,8 +21,8 @@ export interface UnrecordedPorts {
   readonly store: Pick<RevisionStore, "list" | "members">;
   readonly names: SetNames;
   readonly node: string | undefined;
-  /** The digest of the source's current files. */
-  readonly files?: () => string | undefined;
+  /** The source's current files. */
+  readonly files?: () => Pick<ManifestSnapshot, "contentDigest" | "problems" | "blank"> | undefined;
   readonly clock: Clock;
   readonly changeLog: ChangeLog;
 }
@@ -120,8 +120,13 @@ export class UnrecordedVersions {
     if (newest.digest === setDigest(objectsOf(desired))) return;
     const members = await store.members(newest.revision, signal);
     this.#recorded = members;
-    // The revision has already recorded the removal of an object that only waits for its prune.
-    const compared = [...members].filter(([key, { isLeaving }]) => isLeaving !== true || desired.objects.has(key));
+    // The revision has already recorded the absence of an object that waits for its prune, or that an error hides.
+    const { problems = [], blank = [] } = this.#ports.files?.() ?? {};
+    const invalidFiles = new Set([...problems.map(({ file }) => file), ...blank]);
+    const compared = [...members].filter(([key, entry]) => {
+      const isHidden = invalidFiles.has(entry.file) && newest.errorDigests?.[addonOfEntry(entry)] !== undefined;
+      return desired.objects.has(key) || !(entry.isLeaving || isHidden);
+    });
     this.#add(changedAddons(new Map(compared), desired, addonOfEntry));
   }
 
@@ -148,7 +153,7 @@ export class UnrecordedVersions {
       if (after === undefined) return;
       const added = this.#addedSince(after);
       if (equalJson([addons, added], [unrecordedSince(after, this.#stored), addedSince(after, this.#stored)])) return;
-      const digest = node === undefined ? this.#ports.files?.() : undefined;
+      const digest = node === undefined ? this.#ports.files?.()?.contentDigest : undefined;
       const files = digest === undefined ? undefined : { digest, at: clock.now() };
       const value = { after, addons, node, files, ...(added.length > 0 && { added }) };
       await writeUnrecorded({ client: term.client, signal }, names, value);
