@@ -126,6 +126,7 @@ export class SetParts {
       ...ports,
       ...this,
       nodes: this.nodes ?? (isShared ? sharedSource({ ...ports, ...this.#directoryPorts }) : undefined),
+      settleMs: mode === "daemon" ? options.prune.settleMs : undefined,
       usesRevisions: mode === "daemon" && Boolean(revisions?.limit),
       onEnd: () => void this.versions.declare().then(() => this.#updatePackages()),
       signal,

@@ -3,7 +3,7 @@ import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
-import type { Facts } from "../versions/decide.ts";
+import type { Facts, Lagging } from "../versions/decide.ts";
 import type { RecordsPorts } from "../versions/records.ts";
 import type { Lag } from "./node-lag.ts";
 import type { NodeSets } from "./node-sets.ts";
@@ -15,11 +15,18 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly store: Pick<RevisionStore, "load" | "list">;
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
+  /** How long files must be unchanged to count as newer than another node's. Default: they count at once. */
+  readonly settleMs?: number | undefined;
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
-  /** Called when this node's directory no longer lags behind the cluster. */
+  /** Called when this node's directory no longer lags behind the cluster, or has stopped changing. */
   readonly onEnd: () => void;
+}
+
+interface NodeLag extends Lagging {
+  /** True if the node lags only because its files are still changing. */
+  readonly isChanging: boolean;
 }
 
 /** Once a lagging node's directory has stopped changing for this long, the node's upgrade is assumed to be complete. */
@@ -34,7 +41,9 @@ const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "
 export class LagCheck {
   readonly #ports: LagCheckPorts;
   #directory: AddonSnapshot | undefined;
-  #lag: Facts["lag"];
+  #lag: NodeLag | undefined;
+  /** The monotonic time until which the files count as changing. */
+  #settlesAt = Number.NEGATIVE_INFINITY;
   /**
    * The revision to apply while the source cannot be read or verified. Undefined if this leader had already read the newest
    * files when the failure began, because it then keeps applying those.
@@ -64,7 +73,14 @@ export class LagCheck {
   /** Called with a new state of the directory. */
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
-    const { failure, artifact } = directory.snapshot;
+    const { failure, artifact, lastChange } = directory.snapshot;
+    const { settleMs } = this.#ports;
+    if (
+      settleMs !== undefined &&
+      lastChange !== undefined &&
+      lastChange.at !== this.#directory?.snapshot.lastChange?.at
+    )
+      this.#settlesAt = lastChange.at + (this.#lag === undefined ? settleMs : UPGRADED_MS);
     // Check the lag again if the source no longer has an artifact. That happens when the artifact's signing key is removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;
@@ -81,21 +97,23 @@ export class LagCheck {
   }
 
   async #check(): Promise<void> {
-    const { nodes, store, read, log, changeLog, signal } = this.#ports;
+    const { nodes, store, read, clock, log, changeLog, signal } = this.#ports;
     // If the newest revision is missing or damaged, still report the lag: this node's directory is outdated either way.
     const load = (revision: number): Promise<Revision | undefined> =>
       store.load(revision, signal).catch((error: unknown): undefined => {
         if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
       });
-    const find = async (): Promise<Facts["lag"]> => {
+    const find = async (): Promise<NodeLag | undefined> => {
       try {
-        const lag = this.#directory && (await nodes?.findLag(this.#directory, signal));
+        const isChanging = clock.monotonic() < this.#settlesAt;
+        const lag = this.#directory && (await nodes?.findLag(this.#directory, signal, isChanging));
         changeLog.clear("nodes");
         return (
           lag && {
             reason: describeLag(lag),
             revision: await load(lag.newest),
             unrecorded: lag.unrecorded,
+            isChanging: lag.own === "changing",
           }
         );
       } catch (error) {
@@ -140,7 +158,10 @@ export class LagCheck {
    */
   #checkLater(why: string | undefined): void {
     this.#cancel();
-    if (this.#lag !== undefined) this.#cancel = this.#ports.clock.after(UPGRADED_MS, () => void this.#checkAgain(why));
+    if (this.#lag === undefined) return;
+    const [{ clock }, { isChanging }] = [this.#ports, this.#lag];
+    const waitMs = isChanging ? Math.max(0, this.#settlesAt - clock.monotonic()) : UPGRADED_MS;
+    this.#cancel = clock.after(waitMs, () => void this.#checkAgain(isChanging ? "it has stopped changing" : why));
   }
 
   async #checkAgain(why: string | undefined): Promise<void> {
@@ -148,9 +169,17 @@ export class LagCheck {
     const [directory, before] = [this.#directory, this.#lag];
     if (nodes === undefined || directory === undefined || before === undefined) return;
     // If the request fails, assume that this node still lags.
-    const isLagging = await nodes.findLag(directory, signal).then(Boolean, () => true);
+    const reason = await nodes.findLag(directory, signal).then(
+      (lag) => lag && describeLag(lag),
+      () => before.reason,
+    );
     if (signal.aborted || this.#directory !== directory || this.#lag !== before) return;
-    if (isLagging) return this.#checkLater(undefined);
+    if (reason !== undefined && before.isChanging) {
+      this.#lag = { ...before, reason, isChanging: false };
+      log.warn("{lag}", { lag: reason });
+      onEnd();
+    }
+    if (reason !== undefined) return this.#checkLater(undefined);
     if (why === undefined)
       return this.#checkLater(
         `no node has ${before.revision ? `revision ${before.revision.revision}` : "the newest revision"} any more`,
@@ -164,6 +193,8 @@ export class LagCheck {
 function describeLag({ own, newest, node, has }: Lag): string {
   if (node === undefined)
     return `another Pod has applied newer files, so revision ${newest} stays active: waiting up to three minutes for the kubelet to update the volume`;
+  if (own === "changing")
+    return `this node's files are still changing and differ from those of ${node}, so revision ${newest} stays active until they have settled`;
   const what = has === "newest" ? "it" : "a newer one";
   const [state, alternative] =
     typeof own === "number"

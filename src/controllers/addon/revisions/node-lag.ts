@@ -11,9 +11,9 @@ export const NOTHING: Digest = setDigest([]);
 export interface Lag {
   /**
    * The revision that matches this node's directory. `expired` if that revision was deleted; undefined if the directory is
-   * empty.
+   * empty. `changing` if the directory may be an unfinished copy.
    */
-  readonly own: number | "expired" | undefined;
+  readonly own: number | "expired" | "changing" | undefined;
   readonly newest: number;
   /** A node that has a newer directory than this node. Absent for a Pod whose volume is not updated yet. */
   readonly node?: string;

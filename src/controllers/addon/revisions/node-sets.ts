@@ -89,8 +89,11 @@ export class NodeSets {
     await this.#outdateFormer(signal);
   }
 
-  /** Records this node's directory digest, and reports whether it lags behind the cluster now. */
-  async findLag(snapshot: AddonSnapshot, signal: AbortSignal): Promise<Lag | undefined> {
+  /**
+   * Records this node's directory digest, and reports whether it lags behind the cluster now. A directory that `isChanging`
+   * lags whenever an empty one would, because an unfinished copy of outdated files matches no revision and so looks new.
+   */
+  async findLag(snapshot: AddonSnapshot, signal: AbortSignal, isChanging = false): Promise<Lag | undefined> {
     const { store, node } = this.#ports;
     const own = await this.#read(signal);
     if (!this.#isNode(own)) return undefined;
@@ -130,7 +133,9 @@ export class NodeSets {
       { digest: lag ? digest : same, filesSequence: snapshot.filesSequence, files, isActive: false },
       signal,
     );
-    return lag;
+    if (lag !== undefined || !isChanging || same === revisions.at(-1)?.digest) return lag;
+    const ifEmpty = await lagWith(NOTHING);
+    return ifEmpty && { ...ifEmpty, own: "changing" };
   }
 
   /**

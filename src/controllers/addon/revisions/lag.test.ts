@@ -1,0 +1,81 @@
+import { describe, expect, it, vi } from "vitest";
+import { ManualClock } from "../../../async/index.ts";
+import { ChangeLog, silentLogger } from "../../../log/index.ts";
+import { LagCheck } from "./lag.ts";
+
+function setUp(options = {}) {
+  const [clock, onEnd] = [new ManualClock(), vi.fn()];
+  const findLag = async ({ files }: { files: string }, _: AbortSignal, isChanging: boolean) => {
+    const own = files === "old" ? 1 : isChanging && "changing";
+    return own ? { own, newest: 2, node: "cp-2", has: "newest" } : undefined;
+  };
+  const lag = new LagCheck({
+    nodes: { findLag },
+    store: { load: async (revision: number) => ({ revision }) },
+    read: (_: string, request: () => unknown) => request(),
+    log: silentLogger,
+    changeLog: new ChangeLog(silentLogger),
+    signal: new AbortController().signal,
+    settleMs: 2_000,
+    clock,
+    onEnd,
+    ...options,
+  } as never);
+  const write = (files: string, agoMs = 0) =>
+    lag.take({ files, snapshot: { lastChange: { at: clock.monotonic() - agoMs } } } as never);
+  return { lag, clock, onEnd, write };
+}
+
+describe("files that look new", () => {
+  it.each([
+    ["they have settled", {}, 2_000],
+    ["there is no settle time", { settleMs: undefined }, 0],
+  ])("do not lag if %s", async (_, options, agoMs) => {
+    const { lag, write } = setUp(options);
+
+    await write("new", agoMs);
+
+    expect([lag.isKnown, lag.lag]).toEqual([true, undefined]);
+  });
+
+  it("lag for the rest of the settle time", async () => {
+    const { lag, clock, onEnd, write } = setUp();
+    await write("new", 500);
+    await lag.check();
+
+    await clock.advance(1_499);
+    expect(lag.lag).toMatchObject({ revision: { revision: 2 }, reason: expect.stringContaining("still changing") });
+    await clock.advance(1);
+    expect(lag.lag).toBeUndefined();
+    expect(onEnd).toHaveBeenCalledOnce();
+  });
+
+  it.each([
+    ["old", expect.stringContaining("this node has revision 1")],
+    ["new", undefined],
+  ])("lag until a slow copy of the %s files has ended", async (files, reason) => {
+    const { lag, clock, write } = setUp();
+    await write("first");
+    await clock.advance(1_000);
+
+    for (const part of ["second", "third", files]) {
+      await write(part);
+      await clock.advance(9_000);
+      expect(lag.lag?.reason).toContain("still changing");
+    }
+    await clock.advance(1_000);
+
+    expect(lag.lag?.reason).toEqual(reason);
+  });
+
+  it("keep a lagging node lagging if it is elected within ten seconds", async () => {
+    const { lag, clock, write } = setUp();
+    await write("old", 60_000);
+    await write("half");
+    await clock.advance(9_000);
+
+    await lag.check();
+
+    expect(lag.lag?.reason).toContain("still changing");
+  });
+});
