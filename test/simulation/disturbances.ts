@@ -99,10 +99,8 @@ async function crash(world: World, n: number): Promise<void> {
 async function restartBeforeMount(simulation: Simulation): Promise<void> {
   const { disturbed: world, machine } = simulation;
   // An empty directory holds the prunes that are pending, and an error that returns counts as new: see prune.md.
-  const { objects = [], waiting = [] } = (await world.status())?.held ?? {};
-  if (objects.length + waiting.length > 0 || !isPlain(simulation)) return;
-  const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
-  await world.withoutDaemons(async () => world.deliver(Object.fromEntries(overrides)));
+  if ((await world.hasPendingPrunes()) || !isPlain(simulation)) return;
+  await world.withoutDaemons(async () => world.unmountAddons());
   await machine.sleep(3_000);
   world.deliver();
   await machine.sleep(LAG_ENDS_MS);

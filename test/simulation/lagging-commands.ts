@@ -59,5 +59,11 @@ export const LAGGING_COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     fits: (addon, how) => COMMAND_STEPS[how]?.fits?.(addon, "") !== false,
     play: commandDuringLag,
   },
-  "renew-during-lag": { weight: 1, hasNumber: true, variants: ["folder", "kustomize", "chart"], play: renewDuringLag },
+  "renew-during-lag": {
+    law: "Writer",
+    weight: 1,
+    hasNumber: true,
+    variants: ["folder", "kustomize", "chart"],
+    play: renewDuringLag,
+  },
 };

@@ -71,9 +71,7 @@ export async function lag(simulation: Simulation, n: number, meanwhile?: () => P
   // An error that returns with the files counts as new, and so holds more prunes: see docs/reference/prune.md.
   const losesFiles = n === 5 && !hasTypo;
   if (losesFiles) {
-    // Make the other nodes lose their add-on files, as if a volume were unmounted.
-    const overrides = Object.entries(world.checkout.files).filter(([path]) => path.startsWith("overrides/"));
-    world.deliver(Object.fromEntries(overrides));
+    world.unmountAddons();
     await simulation.machine.sleep(4_000);
   }
   if (n === 1 || n === 3) await writeAlone(simulation, node, n === 1 ? "forced-apply" : "own-lease");

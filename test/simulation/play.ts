@@ -12,6 +12,7 @@ import { LAGGING_COMMAND_STEPS } from "./lagging-commands.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
 import { MERGE_STEPS } from "./merges.ts";
+import { NEW_LEADER_STEPS } from "./new-leaders.ts";
 import { PARTIAL_ERROR_STEPS } from "./partial-errors.ts";
 import { PROTECTION_STEPS } from "./protections.ts";
 import { QUICK_COMMAND_STEPS } from "./quick-commands.ts";
@@ -47,6 +48,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...HOOK_OBJECT_STEPS,
   ...QUICK_COMMAND_STEPS,
   ...LAGGING_COMMAND_STEPS,
+  ...NEW_LEADER_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */

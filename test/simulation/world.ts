@@ -152,6 +152,13 @@ export class World {
     for (const node of this.nodes) if (!node.isDown) this.copy(node, files);
   }
 
+  /** Takes the add-ons away from every node that is up, as if a volume were unmounted. The overrides stay. */
+  unmountAddons(): void {
+    this.deliver(
+      Object.fromEntries(Object.entries(this.checkout.files).filter(([path]) => path.startsWith("overrides/"))),
+    );
+  }
+
   /** Replaces a node's files, like `rsync --delete`. */
   copy(node: Node, files: Node["files"]): void {
     const { machine } = this.#options;
@@ -251,6 +258,11 @@ export class World {
   async status(): Promise<StatusReport | undefined> {
     const stored = await this.cluster.status();
     return stored?.leftOut === undefined ? stored : JSON.parse((await this.keelson(["status", "-o", "json"])).out);
+  }
+
+  async hasPendingPrunes(): Promise<boolean> {
+    const { objects = [], waiting = [] } = (await this.status())?.held ?? {};
+    return objects.length + waiting.length > 0;
   }
 
   #environment(node: Node): Record<string, string> {

@@ -1,0 +1,118 @@
+// Simulation steps that test the first moments of a leadership term.
+import { ExtraAddon, mapFiles } from "./extra-addon.ts";
+import { followers, LAG_ENDS_MS } from "./outdated-nodes.ts";
+import { isIdle } from "./round-trips.ts";
+import type { Simulation, StepKind } from "./simulation.ts";
+
+const CHECK = "Writer/rollback-target";
+/** When each preview starts. They overlap, because one takes longer than a leader needs to correct what it has stored. */
+const STARTS_MS: readonly number[] = [0, 40, 80, 120, 160, 200, 250, 300, 400, 600, 1_000, 2_500];
+const MOUNT_DELAYS_MS: readonly number[] = [0, 20, 3_000, LAG_ENDS_MS];
+/** How long before the end of a copy the node is elected, by `Step.n`. Files are read a moment after they were written. */
+const BEFORE_COPIED_MS: readonly number[] = [1_000, 200, 0, -100, -400, -1_500];
+const COPY_MS = 1_200;
+/** What has happened to the add-on's last version. */
+const SITUATIONS = ["applied", "typo", "partial-typo", "paused", "pinned", "removed"] as const;
+
+/** Installs two versions, and then delivers a third. */
+async function prepare(addon: ExtraAddon, situation: string): Promise<void> {
+  const filesOf = (version: number) => addon.filesOf({ version }, { isSplit: situation === "partial-typo" });
+  for (const version of [1, 2]) await addon.publish(filesOf(version));
+  if (situation === "paused") await addon.hold("pause");
+  const withTypo = (text: string): string =>
+    text.includes("kind: Deployment") ? text.replaceAll("metadata:\n  name", "typo: [\n$&") : text;
+  const last = situation.endsWith("typo") ? mapFiles(filesOf(3), withTypo) : filesOf(3);
+  await addon.publish(situation === "removed" ? {} : last);
+  if (situation === "pinned") await addon.run("rollback", addon.id, "--yes");
+}
+
+/** Starts a leadership term. `n` chooses between a failover, a restart, and a restart before the add-ons are mounted. */
+async function beginTerm({ disturbed: world, machine }: Simulation, n: number): Promise<void> {
+  if (n === 0) return world.elect(followers(world)[0] ?? world.leader);
+  if (n === 1) return world.withoutDaemons(async () => {});
+  await world.withoutDaemons(async () => world.unmountAddons());
+  await machine.sleep(MOUNT_DELAYS_MS[n - 2]!);
+  world.deliver();
+}
+
+/** `keelson rollback ADDON` must make the same changes as under the last leader, however soon it runs. */
+const previewUnderNewLeader: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || (await world.hasPendingPrunes())) return;
+  const [kind = "", situation = ""] = how.split("/");
+  const addon = new ExtraAddon(simulation, CHECK, kind, kind === "chart" ? ["pre-hooks", "generated"] : []);
+  const preview = async (): Promise<string> => {
+    const { code, out } = await world.keelson(["rollback", addon.id, "--dry-run"]);
+    return `exit code ${code}, changes [${out.match(/(?<=^ *)[-+] \S+$/gm) ?? ""}]`;
+  };
+  await prepare(addon, situation);
+  const before = await preview();
+  await beginTerm(simulation, n);
+  for (const after of await Promise.all(STARTS_MS.map((ms) => machine.sleep(ms).then(preview))))
+    simulation.require(after === before, CHECK, `a rollback had ${before}, and under the new leader has ${after}`);
+  await machine.sleep(LAG_ENDS_MS);
+  if (situation === "paused" || situation === "pinned")
+    await addon.run(situation === "paused" ? "unpause" : "resume", addon.id);
+  if (situation.endsWith("typo")) await addon.publish(addon.filesOf({ version: 4 }));
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+};
+
+/**
+ * Elects a node that has missed an upgrade, while its old files are being copied again. The upgraded add-on arrives last.
+ * The node's daemon has started with `empty` or `old` files, was `running` all the time, or is `starting` when it is elected.
+ */
+const electDuringCopy: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || world.isNodeDown || (await world.hasPendingPrunes())) return;
+  const [kind = "", start] = how.split("/");
+  const [{ leader }, node] = [world, followers(world)[0]!];
+  const addon = new ExtraAddon(simulation, "Writer/lagging", kind);
+  await addon.publish(addon.filesOf({ version: 1 }));
+  const { files } = node;
+  const copyAllBut = (prefix: string): void =>
+    world.copy(node, Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(prefix))));
+  node.isDown = true;
+  if (start !== "running") await world.stop(node);
+  await addon.publish(addon.filesOf({ version: 2 }));
+  const before = await addon.get("Deployment");
+  if (start === "empty" || start === "starting") copyAllBut("addons/");
+  if (start !== "starting") world.start(node);
+  await machine.sleep(3_000);
+  copyAllBut(`addons/${addon.id}/`);
+  await Promise.all([
+    machine
+      .sleep(COPY_MS - BEFORE_COPIED_MS[n]!)
+      .then(() => world.elect(node))
+      .then(() => world.start(node)),
+    machine.sleep(COPY_MS).then(() => world.copy(node, files)),
+  ]);
+  await simulation.settle(LAG_ENDS_MS);
+  const after = await addon.get("Deployment");
+  const message = `the outdated leader has applied ${after?.spec.template.spec.containers[0].image}`;
+  simulation.require(after?.metadata.generation === before?.metadata.generation, "Writer/lagging", message);
+  await world.elect(leader);
+  node.isDown = false;
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+};
+
+const withKinds = (variants: readonly string[]): string[] =>
+  ["folder", "kustomize", "chart"].flatMap((kind) => variants.map((each) => `${kind}/${each}`));
+
+export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
+  "preview-under-new-leader": {
+    law: "Writer",
+    weight: 1,
+    hasNumber: true,
+    variants: withKinds(SITUATIONS),
+    play: previewUnderNewLeader,
+  },
+  "elect-during-copy": {
+    law: "Writer",
+    weight: 1,
+    hasNumber: true,
+    variants: withKinds(["empty", "old", "running", "starting"]),
+    play: electDuringCopy,
+  },
+};
