@@ -106,10 +106,10 @@ export class PruneMemory {
   }
 
   /**
-   * Records which objects the prune rules have kept. Only the leader (`isExecuting`) marks objects as needing a
-   * confirmation, because only the leader's results are reported to the user.
+   * Records which objects the prune rules have kept. Only a final result (`isFinal`) marks an object as needing a
+   * confirmation. A follower's results are not final, because they are not reported to the user.
    */
-  noteKept(kept: readonly Kept[], isExecuting: boolean): void {
+  noteKept(kept: readonly Kept[], isFinal: (live: LiveRecord) => boolean): void {
     const { source, clock, inventory, objects } = this.#situation;
     for (const { live, isHidden } of kept)
       if (isHidden === true && this.#isDoubted(live.key)) this.#doubted.add(live.key);
@@ -117,7 +117,7 @@ export class PruneMemory {
       // Do not set `needsConfirmation` while the files are still changing or the directory is empty. The finding may then
       // exist only because files are missing for a moment.
       const isSettled = !objects.desired.isEmpty && (source?.settlesAt(live.ref) ?? 0) <= clock.monotonic();
-      const isPromised = isExecuting && isSettled && findings.some(promisesConfirmation);
+      const isPromised = isFinal(live) && isSettled && findings.some(promisesConfirmation);
       inventory.note(live.key, { isRemoved: true, ...(isPromised && { needsConfirmation: true }) });
     }
   }

@@ -9,6 +9,7 @@ export class Recall {
   readonly #situation: Situation;
   readonly #onAnswer: () => void;
   readonly #asked: Set<string> = new Set();
+  readonly #lookedUp: Set<string> = new Set();
   /** The value of `Objects.generation` at the last check. */
   #checked: number | undefined;
   #answered: Promise<unknown> = Promise.resolve();
@@ -27,9 +28,19 @@ export class Recall {
     if (due.length > 0) {
       const keys = due.map(({ key }) => key);
       for (const key of keys) this.#asked.add(key);
-      this.#answered = Promise.all([this.#answered, source.recall(keys, signal)]).then(this.#onAnswer, this.#restart);
+      const answer = source.recall(keys, signal).then(() => {
+        for (const key of keys) this.#lookedUp.add(key);
+      });
+      this.#answered = Promise.all([this.#answered, answer]).then(this.#onAnswer, this.#restart);
     }
     await this.#answered;
+  }
+
+  /** Whether an object's add-on is unknown only because the source has not answered yet. */
+  awaitsAddon({ key, hasApplyEntry, package: of }: LiveRecord): boolean {
+    const { source, inventory } = this.#situation;
+    const isUnknown = (of ?? inventory.addonOf(key)) === undefined;
+    return isUnknown && hasApplyEntry && source?.recall !== undefined && !this.#lookedUp.has(key);
   }
 
   /**

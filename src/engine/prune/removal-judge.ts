@@ -103,7 +103,8 @@ export class RemovalJudge {
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, recheckAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
-    this.#memory.noteKept(kept, isExecuting?.() === true);
+    // Until an object's add-on is known, every add-on's restrictions apply to it. Those must not become permanent.
+    this.#memory.noteKept(kept, (each) => isExecuting?.() === true && !this.#recall.awaitsAddon(each));
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
     this.#judgement = { removals, generation, until };
     return removals;
