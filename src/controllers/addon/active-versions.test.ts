@@ -95,6 +95,18 @@ describe("ActiveVersions", () => {
     expect(changes).toEqual([]);
   });
 
+  it.each([
+    ["a pin that no leader has applied", [], ["pinned"]],
+    ["no pin that is already active", [["", 7, false]], []],
+  ] as const)("records %s when a term begins", async (_, active, expected) => {
+    const { versions, changes } = fixture({ 7: ["old"] });
+    await versions.onControl(EMPTY_CONTROL, []);
+
+    await versions.onControl(pinned(7), active);
+
+    expect(changes).toEqual(expected);
+  });
+
   it("stores a rollback as the active version, and applies the directory on resume", async () => {
     const { versions, records, inputs, declared, changes } = fixture({ 7: ["old", "both"] });
     await versions.onControl(EMPTY_CONTROL, []);

@@ -152,7 +152,10 @@ export class ActiveVersions {
       if (stored !== undefined) this.#isStale = true;
       for (const change of pinChanges(before, records.pins, control.resumed)) {
         logPinChange(change, log);
-        if (isFirst) continue;
+        // A new leader loads every pin again. A pin that is already active is not the cause of its changes.
+        const { addon = "", revision } = change.pin;
+        const isActive = change.kind === "pinned" && valid?.some((each) => each[0] === addon && each[1] === revision);
+        if (isFirst || isActive) continue;
         if (change.kind !== "refused") this.#cause = describePinChange(change);
         onPinChange(change);
       }
