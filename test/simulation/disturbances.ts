@@ -213,7 +213,7 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
   return () => deliverWithoutDaemon(simulation, how, n);
 }
 
-/** Delivers a change while no daemon runs. The first to see it is a new daemon (`restart`), or else `keelson apply`. */
+/** Delivers a change while no daemon runs. The first to see it is a new daemon (a restart), or else `keelson apply`. */
 async function deliverWithoutDaemon(simulation: Simulation, how: string, n: number): Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
   const { beliefs, source } = simulation;
@@ -226,7 +226,9 @@ async function deliverWithoutDaemon(simulation: Simulation, how: string, n: numb
   if (mayHold || mayLackTarget || needsRunningLeader(simulation)) return simulation.publish(world);
   const mayLag = await world.withoutDaemons(async () => {
     await simulation.publish(world);
-    return how === "restart" || (await applyOnLeader(simulation, how, n)).includes("upgrade this node");
+    // The daemons then start with files that have settled, and may prune at once.
+    if (how === "late-restart") await machine.sleep(3_000);
+    return how.endsWith("restart") || (await applyOnLeader(simulation, how, n)).includes("upgrade this node");
   });
   // A new process takes reverted files for outdated ones, because the ConfigMap `keelson-nodes` still lists the newer files for
   // the stopped daemons. Wait until the leader has checked twice that no node has those. A command before that would precede the
@@ -330,6 +332,7 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     variants: [
       "kill",
       "restart",
+      "late-restart",
       "apply",
       "saved-plan",
       "stalled-copy",
