@@ -119,7 +119,7 @@ export class RevisionRecorder {
     });
   }
 
-  /** The newest revision that is known; undefined before the first. */
+  /** The newest revision that is known in this leadership term; undefined before the first. */
   get newest(): number | undefined {
     return this.#newest?.revision;
   }
@@ -142,7 +142,7 @@ export class RevisionRecorder {
   /** Starts storing revisions for a leadership term. Resets the cache, because another leader may have stored some. */
   begin(term: Term): void {
     this.#waitingSince = undefined;
-    this.#recorded = undefined;
+    [this.#recorded, this.#newest] = [undefined, undefined];
     [this.#settled, this.#baseline] = [undefined, this.#ports.engine.desired];
     this.#burst.begin(term);
   }
