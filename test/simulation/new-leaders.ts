@@ -29,7 +29,8 @@ async function prepare(addon: ExtraAddon, situation: string): Promise<void> {
 /** Starts a leadership term. `n` chooses between a failover, a restart, and a restart before the add-ons are mounted. */
 async function beginTerm({ disturbed: world, machine }: Simulation, n: number): Promise<void> {
   if (n === 0) return world.elect(followers(world)[0] ?? world.leader);
-  if (n === 1) return world.withoutDaemons(async () => {});
+  // If no other node has the newest files, a leader without files does not lag. A rollback then undoes their loss.
+  if (n === 1 || followers(world).length === 0) return world.withoutDaemons(async () => {});
   await world.withoutDaemons(async () => world.unmountAddons());
   await machine.sleep(MOUNT_DELAYS_MS[n - 2]!);
   world.deliver();
