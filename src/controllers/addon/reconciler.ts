@@ -86,6 +86,8 @@ export class AddonController {
   #claim: SetClaim | undefined;
   /** Whether this instance is the active leader, and therefore responds to other instances' liveness checks. */
   #isLeading = false;
+  /** Whether {@link #prepare} has finished in the current or last term. */
+  #isPrepared = false;
 
   constructor(ports: AddonPorts, options: AddonOptions) {
     this.#clients = new TermClients(ports.client);
@@ -241,6 +243,7 @@ export class AddonController {
     if (this.#running === undefined) return;
     const { loop, lost } = this.#running;
     this.#clients.begin(term);
+    this.#isPrepared = false;
     // `writing` aborts if another instance takes over the add-ons. The term then ends as if leadership had been lost. Do not
     // unlink `writing` from `term.signal` when this function returns. In a graceful shutdown, `term.signal` aborts after
     // that, and must still stop the writers that were started here.
@@ -249,7 +252,7 @@ export class AddonController {
     try {
       const claim = await this.#claimSet(loop, writing, ours.stopping);
       await waitFor(this.#prepare(loop, ours), ours.stopping);
-      this.#isLeading = true;
+      [this.#isLeading, this.#isPrepared] = [true, true];
       lost.begin(ours, claim);
       await this.#reconcile(loop, ours);
     } catch (error) {
@@ -264,7 +267,8 @@ export class AddonController {
   async #writeLast(term: Term): Promise<void> {
     const claim = this.#claim;
     if (claim === undefined) return;
-    await Promise.all([this.#running?.loop.end(term), claim.release(term.signal)]);
+    // If the term ended before the files were compared with the cluster, a revision could store outdated ones as the newest.
+    await Promise.all([this.#isPrepared && this.#running?.loop.end(term), claim.release(term.signal)]);
     this.#claim = undefined;
   }
 
