@@ -3,6 +3,7 @@ import { ExtraAddon, mapFiles } from "./extra-addon.ts";
 import { followers, LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
+import type { Node } from "./world.ts";
 
 const CHECK = "Writer/rollback-target";
 /** When each preview starts. They overlap, because one takes longer than a leader needs to correct what it has stored. */
@@ -10,6 +11,8 @@ const STARTS_MS: readonly number[] = [0, 40, 80, 120, 160, 200, 250, 300, 400, 6
 const MOUNT_DELAYS_MS: readonly number[] = [0, 20, 3_000, LAG_ENDS_MS];
 /** How long before the end of a copy the node is elected, by `Step.n`. Files are read a moment after they were written. */
 const BEFORE_COPIED_MS: readonly number[] = [1_000, 200, 0, -100, -400, -1_500];
+const STOPS_MS: readonly number[] = [5, 15, 30, 50, 80, 150];
+const KINDS: readonly string[] = ["folder", "kustomize", "chart"];
 const COPY_MS = 1_200;
 /** What has happened to the add-on's last version. */
 const SITUATIONS = ["applied", "typo", "partial-typo", "paused", "pinned", "removed"] as const;
@@ -59,47 +62,68 @@ const previewUnderNewLeader: StepKind["play"] = async (simulation, _, { how = ""
   await simulation.settle(LAG_ENDS_MS);
 };
 
-/**
- * Elects a node that has missed an upgrade, while its old files are being copied again. The upgraded add-on arrives last.
- * The node's daemon has started with `empty` or `old` files, was `running` all the time, or is `starting` when it is elected.
- */
-const electDuringCopy: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
-  const { disturbed: world, machine } = simulation;
+/** Upgrades an extra add-on while a follower gets no files. That node must not downgrade it when `lead` elects it. */
+async function withOutdatedNode(
+  simulation: Simulation,
+  { kind, isRunning }: { readonly kind: string; readonly isRunning: boolean },
+  lead: (node: Node, addon: ExtraAddon) => Promise<void>,
+): Promise<void> {
+  const { disturbed: world } = simulation;
   if (!isIdle(simulation) || world.isNodeDown || (await world.hasPendingPrunes())) return;
-  const [kind = "", start] = how.split("/");
   const [{ leader }, node] = [world, followers(world)[0]!];
   const addon = new ExtraAddon(simulation, "Writer/lagging", kind);
   await addon.publish(addon.filesOf({ version: 1 }));
-  const { files } = node;
-  const copyAllBut = (prefix: string): void =>
-    world.copy(node, Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(prefix))));
   node.isDown = true;
-  if (start !== "running") await world.stop(node);
+  if (!isRunning) await world.stop(node);
   await addon.publish(addon.filesOf({ version: 2 }));
   const before = await addon.get("Deployment");
-  if (start === "empty" || start === "starting") copyAllBut("addons/");
-  if (start !== "starting") world.start(node);
-  await machine.sleep(3_000);
-  copyAllBut(`addons/${addon.id}/`);
-  await Promise.all([
-    machine
-      .sleep(COPY_MS - BEFORE_COPIED_MS[n]!)
-      .then(() => world.elect(node))
-      .then(() => world.start(node)),
-    machine.sleep(COPY_MS).then(() => world.copy(node, files)),
-  ]);
+  await lead(node, addon);
   await simulation.settle(LAG_ENDS_MS);
   const after = await addon.get("Deployment");
+  const isUnchanged = before !== undefined && after?.metadata.generation === before.metadata.generation;
   const message = `the outdated leader has applied ${after?.spec.template.spec.containers[0].image}`;
-  simulation.require(after?.metadata.generation === before?.metadata.generation, "Writer/lagging", message);
+  simulation.require(isUnchanged, "Writer/lagging", message);
   await world.elect(leader);
   node.isDown = false;
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
+}
+
+/**
+ * Elects an outdated node while its old files are being copied again. The upgraded add-on arrives last. The node's daemon has
+ * started with `empty` or `old` files, was `running` all the time, or is `starting` when it is elected.
+ */
+const electDuringCopy: StepKind["play"] = (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  const [kind = "", start] = how.split("/");
+  return withOutdatedNode(simulation, { kind, isRunning: start === "running" }, async (node, { id }) => {
+    const { files } = node;
+    const copyAllBut = (prefix: string): void =>
+      world.copy(node, Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(prefix))));
+    if (start === "empty" || start === "starting") copyAllBut("addons/");
+    if (start !== "starting") world.start(node);
+    await machine.sleep(3_000);
+    copyAllBut(`addons/${id}/`);
+    const copied = machine.sleep(COPY_MS).then(() => world.copy(node, files));
+    await machine.sleep(COPY_MS - BEFORE_COPIED_MS[n]!);
+    await world.elect(node);
+    world.start(node);
+    await copied;
+  });
 };
 
+/** Elects a running node that has missed an upgrade, and restarts its daemon before or just after the term has begun. */
+const stopAfterElection: StepKind["play"] = (simulation, _, { how = "", n = 0 }) =>
+  withOutdatedNode(simulation, { kind: how, isRunning: true }, async (node) => {
+    const { disturbed: world, machine } = simulation;
+    await world.elect(node);
+    await machine.sleep(STOPS_MS[n]!);
+    await world.stop(node);
+    world.start(node);
+  });
+
 const withKinds = (variants: readonly string[]): string[] =>
-  ["folder", "kustomize", "chart"].flatMap((kind) => variants.map((each) => `${kind}/${each}`));
+  KINDS.flatMap((kind) => variants.map((each) => `${kind}/${each}`));
 
 export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
   "preview-under-new-leader": {
@@ -116,4 +140,5 @@ export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
     variants: withKinds(["empty", "old", "running", "starting"]),
     play: electDuringCopy,
   },
+  "stop-after-election": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: stopAfterElection },
 };
