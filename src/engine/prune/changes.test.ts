@@ -128,17 +128,23 @@ describe("the removal of a delayed upgrade", () => {
   const [a, b] = [version("a", "1"), version("b", "1")];
 
   /** Change 1 edits the package `a`. The errors after each change are given, and the last change also edits `b`. */
-  function waitsForLast(errors: readonly string[], { input = "1", isUnrelated = true } = {}): boolean {
-    const changes = new Changes(new Inventory());
+  function waitsForLast(errors: readonly string[], { input = "1", isUnrelated = true, stored = "" } = {}): boolean {
+    let changes = new Changes(new Inventory());
     const policies = {
       of: (addon?: string) => ({ input: addon === "a" ? input : "" }),
       isSuspended: false,
       pending: [],
     };
     for (const [at, error] of errors.entries()) {
-      changes.begin(changes.state([], at === 0 ? [] : [a]));
+      const state = changes.state([], at === 0 ? [] : [a]);
+      if (stored === "" || state === undefined || (stored === "without errors" && at > 1)) changes.begin(state);
+      else {
+        const { errors: _, ...older } = state;
+        changes = new Changes(new Inventory());
+        changes.takeOver(stored === "whole" ? state : older, () => true);
+      }
       changes.takeInputs({ ...desiredSet([]), policies: { ...policies, of: () => ({ input: "1" }) } });
-      changes.takeErrors(new Set(error === "" ? [] : [error]), false);
+      changes.takeErrors(new Set(error === "" ? [] : [error]));
     }
     changes.takeInputs({ ...desiredSet([]), policies });
     return changes.ofRemoval("a", old.key, isUnrelated).some((change) => changes.joinedBy(b).includes(change));
@@ -150,6 +156,9 @@ describe("the removal of a delayed upgrade", () => {
     { edit: "leaves the upgrade's error as it is", errors: ["typo", "typo"], waits: false },
     { edit: "fixes an error that came with the upgrade", errors: ["typo", ""], waits: true },
     { edit: "fixes such an error at the second attempt", errors: ["typo", "another typo", ""], waits: true },
+    { edit: "fixes a later error after a restart", errors: ["", "typo", ""], stored: "whole", waits: false },
+    { edit: "fixes the upgrade's error after a restart", errors: ["typo", "typo", ""], stored: "whole", waits: true },
+    { edit: "fixes an error of unknown age", errors: ["", "typo", ""], stored: "without errors", waits: true },
     { edit: "changes the package again", errors: ["", ""], input: "2", waits: true },
     { edit: "is in progress", errors: ["", ""], isUnrelated: false, waits: true },
   ])("waits for a later edit that $edit: $waits", ({ errors, waits, ...options }) => {

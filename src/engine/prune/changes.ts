@@ -23,6 +23,8 @@ export interface ChangesState {
    * not remove them again.
    */
   readonly copies?: readonly string[];
+  /** The errors in the source that came with an edit of an unapplied package, each with the ids of those changes. */
+  readonly errors?: readonly (readonly [key: string, changes: readonly number[]])[];
 }
 
 /** A version of an object or package that is not applied yet. */
@@ -79,8 +81,8 @@ export class Changes {
   #replaced: readonly number[] = [];
   /** See {@link includeHidden} and {@link takeErrors}. */
   #hidden: readonly number[] = [];
-  /** For each error in the source: the changes whose replacements it may hide. */
-  #errors: ReadonlyMap<string, readonly number[]> = new Map();
+  /** For each error in the source: the changes whose replacements it may hide. Undefined if the stored state did not say. */
+  #errors: ReadonlyMap<string, readonly number[]> | undefined = new Map();
 
   /** `addonOf` returns the add-on that last declared a removed object, if that is known. */
   constructor(inventory: Inventory, addonOf: (key: string) => string | undefined = () => undefined) {
@@ -94,6 +96,7 @@ export class Changes {
    * as removed by the current change too, as in {@link ofRemoval}.
    */
   takeOver(state: ChangesState | undefined, isKnown: (key: string) => boolean): void {
+    this.#errors = state?.errors && new Map(state.errors);
     this.begin(state);
     this.#wereRestored = new Set(this.restored.filter((key) => !isKnown(key)));
   }
@@ -131,8 +134,7 @@ export class Changes {
     ];
     this.#current = numbers.reduce((a, b) => Math.max(a, b), 0) + 1;
     this.#hidden = [];
-    const delayed = this.#delayedEdits;
-    this.#errors = new Map([...this.#errors].map(([key, all]) => [key, all.filter((each) => delayed.includes(each))]));
+    this.#errors &&= new Map(this.#errorsWithin(this.#delayedEdits));
     this.takeInputs(this.#inputs);
   }
 
@@ -160,16 +162,18 @@ export class Changes {
   /**
    * Does for the objects that a delayed package will drop what {@link includeHidden} does for removed ones. If the edit of
    * such a package came with an error, its prunes also wait for the changes that edit or fix that error.
-   *
-   * @param isOriginUnknown true if the errors may have begun in any earlier change
    */
-  takeErrors(keys: ReadonlySet<string>, isOriginUnknown: boolean): void {
-    const ended = [...this.#errors].flatMap(([key, changes]) => (keys.has(key) ? [] : changes));
+  takeErrors(keys: ReadonlySet<string>): void {
+    const known = this.#errors;
+    const ended = [...(known ?? [])].flatMap(([key, changes]) => (keys.has(key) ? [] : changes));
     this.#hidden = union(this.#hidden, ended);
-    const origins = union([this.#current], isOriginUnknown ? this.#delayedEdits : ended);
-    this.#errors = new Map(
-      [...keys].map((key) => [key, isOriginUnknown ? origins : (this.#errors.get(key) ?? origins)]),
-    );
+    const origins = union([this.#current], known === undefined ? this.#delayedEdits : ended);
+    this.#errors = new Map([...keys].map((key) => [key, known?.get(key) ?? origins]));
+  }
+
+  /** Each error with only those of its changes that are among `changes`. */
+  #errorsWithin(changes: readonly number[]): NonNullable<ChangesState["errors"]> {
+    return [...(this.#errors ?? [])].map(([key, all]) => [key, all.filter((each) => changes.includes(each))]);
   }
 
   /** The earlier changes that edited a package which is not applied yet. */
@@ -317,10 +321,13 @@ export class Changes {
       ];
       return edits.length === joined.length ? [addon, joined] : [addon, joined, edits];
     };
+    const delayed = sorted.filter(isWholePackage).flatMap((each) => this.#changesOf(each, "edits", [this.#current]));
+    const errors = this.#errorsWithin(delayed).filter(([, changes]) => changes.length > 0);
     return {
       removed: [...groups].sort(([a], [b]) => b - a),
       unapplied: sorted.map((each) => [each.key, each.digest, this.thatBrought(each)]),
       ...(sorted.length > 0 && { joined: sorted.map(listsOf) }),
+      ...(this.#errors && delayed.length > 0 && { errors }),
     };
   }
 }

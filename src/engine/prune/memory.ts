@@ -84,7 +84,7 @@ export class PruneMemory {
     const unhidden = [...this.#doubted].filter((key) => !this.#isDoubted(key));
     for (const key of unhidden) this.#doubted.delete(key);
     if (hasErrorEnded || isHidingAgain || unhidden.length > 0) changes.includeHidden(removed, this.#undoubted);
-    changes.takeErrors(errors, this.#errors === undefined);
+    if (reportsErrors(desired)) changes.takeErrors(errors);
     this.#errors = [...errors];
     this.#suspended = isIgnored(desired) ? this.#unapplied() : [];
     // If there is a `source`, do not pass its errors to the inventory. The source itself tracks which objects may be missing
@@ -126,13 +126,14 @@ export class PruneMemory {
   remember(state: EngineState): void {
     const { missing, passedOver = [] } = state;
     this.#takeOverChanges(state);
-    this.#situation.changes.takeErrors(new Set(this.#errors), true);
+    const { changes, objects } = this.#situation;
+    if (reportsErrors(objects.desired)) changes.takeErrors(new Set(this.#errors));
     this.#isFirstChange = true;
     this.#undoubted = new Set();
     this.#suspended = [];
     this.#notConfirmed = passedOver;
     this.#situation.inventory.merge(missing);
-    this.#situation.changes.includeHidden();
+    changes.includeHidden();
     this.#situation.inventory.requireConfirmation(passedOver);
   }
 
@@ -253,6 +254,11 @@ export class PruneMemory {
  */
 function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
   return isEmpty || policies?.isSuspended === true;
+}
+
+/** Whether a desired set lists the source's errors. They do not end because the files are missing or outdated. */
+function reportsErrors(desired: DesiredSet): boolean {
+  return desired.isHeld || !isIgnored(desired);
 }
 
 /**
