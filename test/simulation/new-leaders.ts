@@ -122,6 +122,24 @@ const stopAfterElection: StepKind["play"] = (simulation, _, { how = "", n = 0 })
     world.start(node);
   });
 
+/** Elects a follower just after it has got an upgrade first. The upgrade must run as soon as `keelson wait` returns. */
+const electAfterUpgrade: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || world.isNodeDown || (await world.hasPendingPrunes())) return;
+  const [addon, node] = [new ExtraAddon(simulation, "Truth/wait", how), followers(world)[0]!];
+  await addon.publish(addon.filesOf({ version: 1 }));
+  const files = addon.filesOf({ version: 2 });
+  world.copy(node, { ...node.files, ...files });
+  await machine.sleep(300 * n);
+  await world.elect(node);
+  const { code } = await world.keelson(["wait", ...(n % 2 === 0 ? [addon.id] : []), "--timeout=30s"]);
+  const { image } = (await addon.get("Deployment"))?.spec.template.spec.containers[0] ?? {};
+  simulation.require(image.endsWith(":2"), "Truth/wait", `keelson wait exits with ${code}, and ${image} runs`);
+  await addon.publish(files);
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+};
+
 const withKinds = (variants: readonly string[]): string[] =>
   KINDS.flatMap((kind) => variants.map((each) => `${kind}/${each}`));
 
@@ -141,4 +159,5 @@ export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
     play: electDuringCopy,
   },
   "stop-after-election": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: stopAfterElection },
+  "elect-after-upgrade": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: electAfterUpgrade },
 };

@@ -54,6 +54,7 @@ export function loopStatus(
     errors: [...errorsOf(parts), ...failedDeleteHooks(parts)],
     heldChanges: heldChangesOf(parts),
     lag: stage === "lagging" ? reason : undefined,
+    awaitsFiles: stage === "lagging" && parts.lag.isChanging,
     knownEditOf: parts.lag.lag && ((addon) => memory.storedEditOf(addon)),
   });
   const { environment, digest } = pipeline.stored;

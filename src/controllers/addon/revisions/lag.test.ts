@@ -68,14 +68,17 @@ describe("files that look new", () => {
     expect(lag.lag?.reason).toEqual(reason);
   });
 
-  it("keep a lagging node lagging if it is elected within ten seconds", async () => {
-    const { lag, clock, write } = setUp();
-    await write("old", 60_000);
-    await write("half");
-    await clock.advance(9_000);
+  it.each(["old", "current"])(
+    "lag if a node that started with %s files is elected within ten seconds",
+    async (files) => {
+      const { lag, clock, write } = setUp();
+      await write(files, 60_000);
+      await write("half");
+      await clock.advance(9_000);
 
-    await lag.check();
+      await lag.check();
 
-    expect(lag.lag?.reason).toContain("still changing");
-  });
+      expect(lag.lag?.reason).toContain("still changing");
+    },
+  );
 });

@@ -15,7 +15,10 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   readonly store: Pick<RevisionStore, "load" | "list">;
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
-  /** How long files must be unchanged to count as newer than another node's. Default: they count at once. */
+  /**
+   * How old the files must be at startup to count as newer than another node's. After a later change, it takes at least
+   * {@link UPGRADED_MS}. Default: files count at once.
+   */
   readonly settleMs?: number | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -62,6 +65,11 @@ export class LagCheck {
     return this.#lag ?? this.#fallback;
   }
 
+  /** See {@link NodeLag.isChanging}. */
+  get isChanging(): boolean {
+    return this.#lag?.isChanging === true;
+  }
+
   /**
    * Whether the first check has finished. Nothing may be applied until then. Otherwise outdated files could be applied and
    * stored as the newest revision.
@@ -80,7 +88,7 @@ export class LagCheck {
       lastChange !== undefined &&
       lastChange.at !== this.#directory?.snapshot.lastChange?.at
     )
-      this.#settlesAt = lastChange.at + (this.#lag === undefined ? settleMs : UPGRADED_MS);
+      this.#settlesAt = lastChange.at + (isFirst ? settleMs : Math.max(settleMs, UPGRADED_MS));
     // Check the lag again if the source no longer has an artifact. That happens when the artifact's signing key is removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;

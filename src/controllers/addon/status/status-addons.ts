@@ -30,6 +30,8 @@ export interface AddonsInput {
   /** See {@link mistypedAddons}. */
   readonly mistyped?: ReadonlySet<string>;
   readonly errorDigests?: ReadonlyMap<string, string>;
+  /** True if the leader's files are not applied until they have stopped changing. */
+  readonly awaitsFiles?: boolean;
   /** What is known about an add-on's last edit without its files. Set if this leader's are outdated. */
   readonly knownEditOf?: ((addon: string) => UnappliedEdit | undefined) | undefined;
   readonly dependencies?: readonly DependencyReport[];
@@ -45,7 +47,7 @@ type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
 
 /** One status for each add-on, by name. Pure. */
 export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
-  const { files, engine, known, packages, decisions, delayed = [], mistyped = [] } = input;
+  const { files, engine, known, packages, decisions, mistyped = [] } = input;
   const parts = new Map<string, Part[]>();
   const add = (addon: string | undefined, part: Part): void => {
     if (addon === undefined) return;
@@ -64,7 +66,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
     if (name !== "" && isUnderWay(decision)) add(name, outOfSync("progressing"));
   for (const name of [...decisions.in("rolled-back"), ...decisions.in("failed"), ...mistyped].filter(Boolean))
     add(name, outOfSync("failed"));
-  for (const name of delayed) add(name, outOfSync("progressing"));
+  for (const name of delayedOf(input)) add(name, outOfSync("progressing"));
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
   for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
   const rows = rowsByAddon(known);
@@ -116,6 +118,11 @@ export function mistypedAddons({ kept }: EngineStatus, omitted: readonly Omitted
   const names = new Set(mentioned.map(({ live: { ref } }) => `${ref.kind} ${ref.name}`));
   const mistyped = omitted.filter(({ manifest: { kind, name }, hint }) => hint && names.has(`${kind} ${name}`));
   return new Set(mistyped.map(({ manifest }) => addonOf(manifest)));
+}
+
+/** The add-ons that wait for a dependency, or for the leader's files. */
+function delayedOf({ delayed, awaitsFiles, files }: AddonsInput): readonly (string | undefined)[] {
+  return [...(delayed ?? []), ...(awaitsFiles ? files.map(({ addon }) => addon) : [])];
 }
 
 function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {

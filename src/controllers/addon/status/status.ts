@@ -87,6 +87,7 @@ export interface StatusInput {
   readonly upgrades?: readonly UpgradeReport[];
   readonly warnings?: AddonsInput["warnings"];
   readonly knownEditOf?: AddonsInput["knownEditOf"];
+  readonly awaitsFiles?: boolean;
   /** Needed for the status of each file. */
   readonly overview?: StatusOverview;
   /** Computes only the parts in {@link urgentContent}, which avoids iterating over all objects. Default false. */
@@ -151,7 +152,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const factsWith = (errors: number): ReturnType<typeof factsOf> =>
     factsOf(engine, {
       hasErrors: errors + mistyped.size > 0 || decisions.in("rolled-back").size > 0,
-      isRendering: decisions.some(isUnderWay) || (input.delayed?.size ?? 0) > 0,
+      isRendering: decisions.some(isUnderWay) || (input.delayed?.size ?? 0) > 0 || input.awaitsFiles === true,
       isReady: files.every((file) => file.ready === file.objects),
     });
   const facts = factsWith(problems.length);
