@@ -77,6 +77,7 @@ const moveWhileUnhealthy: StepKind["play"] = async (simulation, addon, { n }) =>
   const giver = giverOf(simulation, addon, n);
   if (giver === undefined || giver.after !== undefined) return;
   const broken = changed(simulation.source, addon.id, { release: edited(simulation, addon, "image") });
+  const racing = simulation.delivery === undefined ? [giver] : [giver, addon];
   for (const owner of [giver, addon]) {
     const startedAt = simulation.machine.now();
     await change(simulation, givenTo(broken, owner), addon);
@@ -84,8 +85,8 @@ const moveWhileUnhealthy: StepKind["play"] = async (simulation, addon, { n }) =>
     await (simulation.machine.now() - startedAt > 1_000 ? simulation.settle() : simulation.machine.sleep(5_000));
   }
   await simulation.settle();
-  // The giver's second upgrade races with the Job of its first. A Job that still runs is updated instead of run again.
-  if (has(giver, "job")) simulation.compareFromHere();
+  // A chart's second upgrade races with the Job of its first. A Job that still runs is updated instead of run again.
+  if (racing.some((each) => has(each, "job"))) simulation.compareFromHere();
   requireKept(simulation, addon);
 };
 
