@@ -154,16 +154,28 @@ function needsRunningLeader(simulation: Simulation): boolean {
 }
 
 /**
+ * Whether a removed plain add-on returns while an object's move to another add-on is pending. Under another name it would be
+ * a new add-on, whose status does not count that object.
+ */
+async function returnsAfterMove({ sources, source, disturbed }: Simulation, addon: Addon): Promise<boolean> {
+  if (isPackage(addon) || !sources.at(-2)?.addons[addon.id]?.isRemoved) return false;
+  const { objects = [], waiting = [] } = (await disturbed.status())?.held ?? {};
+  const ofOthers = Object.entries(source.owners).flatMap(([name, owner]) => (owner === addon.id ? [] : name));
+  return [...objects, ...waiting].some(({ object }) => ofOthers.includes(object.name));
+}
+
+/**
  * Returns a function that delivers the next source change to the disturbed run in an unusual way, for example with a
  * renamed folder. `how` selects the way.
  */
 function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number): () => Promise<void> {
   const { disturbed: world, machine, addons } = simulation;
   if (how === "rename")
-    return () => {
+    return async () => {
       // An error that is renamed counts as new, and holds the prunes of the same change: see prune.md.
       const keepsTypo = simulation.sources.slice(-2).every((each) => each.addons[addon.id]!.hasTypo);
-      return relayout(simulation, addon, (fresh) => (keepsTypo ? {} : { folder: `${addon.id}-${fresh}` }));
+      const keepsName = keepsTypo || (await returnsAfterMove(simulation, addon));
+      return relayout(simulation, addon, (fresh) => (keepsName ? {} : { folder: `${addon.id}-${fresh}` }));
     };
   if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);
   if (how === "stale-volume") return () => throughStaleVolume(simulation);
