@@ -32,7 +32,9 @@ async function upgradeAnd(
   const isAtSettle = how === "rollback" && addon.kind === "manifests" && n === 3;
   // A render has already waited for --prune-settle, so its prune follows within about 150 ms.
   const isAtOnce = n <= (addon.kind === "manifests" ? 0 : 1);
-  const mayRemove = !isAtSettle && (how !== "revert" || (isPackage(addon) && !isAtOnce));
+  // With automatic rollback, the prune follows when the upgrade is healthy, which takes about as long as the last delay.
+  const isAtHealthy = n === 5 && has(addon, "auto-rollback");
+  const mayRemove = !isAtSettle && (how !== "revert" || (isPackage(addon) && !isAtOnce && !isAtHealthy));
   const keeping = !mayRemove && has(addon, "versioned") ? "values" : "version";
   const release = edited(simulation, addon, mayRemove && n % 2 === 1 ? "objects" : keeping);
   const next = changed(source, addon.id, { release });
