@@ -33,6 +33,8 @@ export interface RemovalPolicy {
    * created before then, so the rollback does not delete it.
    */
   readonly pinnedTime?: number | undefined;
+  /** The pinned revision lacks the package, but the source has it. Only the pin can then be a reason to delete its objects. */
+  readonly hasReturned?: boolean | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
   readonly orphan?: string | undefined;
   /** If set, the add-on's objects are not known, so no object of the add-on counts as removed. The value is the reason. */

@@ -1,4 +1,5 @@
-// Simulation steps in which a dependency or a hook keeps a package from returning after a rollback or an uninstall.
+// Simulation steps in which a dependency, a hook or a pin keeps a package from returning after a rollback or an uninstall.
+import { ExtraAddon, mapFiles } from "./extra-addon.ts";
 import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle, passwordOf, upgrade } from "./round-trips.ts";
 import type { StepKind } from "./simulation.ts";
@@ -41,7 +42,52 @@ const revertFailedReinstallation: StepKind["play"] = async (simulation, addon) =
   simulation.require(passwordOf(calm, addon) === before, "Undo/reinstall", `${id} has lost the password of its volume`);
 };
 
+/** What a package's `keelson.yaml` has gained when it returns. */
+const ADDITIONS: Readonly<Record<string, string>> = {
+  unchanged: "",
+  typo: "typo: [\n",
+  unmanaged: "  mode: Unmanaged\n",
+};
+
+/**
+ * Confirms an uninstall while a pin of the set keeps its delete hook from running, and then restores the package. That cancels
+ * the uninstall.
+ */
+const returnUnderPin: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const [{ disturbed: world }, check] = [simulation, "Undo/uninstall"];
+  if (!isIdle(simulation) || (await world.hasPendingPrunes())) return;
+  const addon = new ExtraAddon(simulation, check, "chart", ["delete-hook"]);
+  const files = addon.filesOf();
+  await addon.publish(files);
+  const { uid } = (await addon.get("Deployment"))!.metadata;
+  await addon.publish({});
+  await addon.run("rollback", String((await world.status())?.revision), "--yes");
+  await addon.run("prune", addon.id, "--yes");
+  await addon.publish(
+    mapFiles(files, (text, path) => text + (path.endsWith("/keelson.yaml") ? ADDITIONS[how] : "")),
+    n,
+  );
+  await addon.publish(files);
+  await addon.run("resume");
+  await simulation.settle(LAG_ENDS_MS);
+  simulation.require(
+    (await addon.get("Deployment"))?.metadata.uid === uid,
+    check,
+    "its return has deleted the Deployment",
+  );
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+  await addon.run("prune", addon.id, "--yes");
+};
+
 export const BLOCKED_RETURNS: Readonly<Record<string, StepKind>> = {
+  "return-under-pin": {
+    law: "Undo",
+    weight: 1,
+    hasNumber: true,
+    variants: Object.keys(ADDITIONS),
+    play: returnUnderPin,
+  },
   "resume-before-dependency": { weight: 2, fits: ({ after }) => after !== undefined, play: resumeBeforeDependency },
   "revert-failed-reinstallation": {
     weight: 1,

@@ -152,7 +152,8 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
  * does not depend on the source, which may be unreadable or outdated.
  */
 function precedesUndoneChange({ live, entry, policy }: Removed, { desired }: PruneFacts): boolean {
-  const isUndone = entry.isRemoved !== true && policy.isUndone?.(live.key) !== false;
+  const isRemoved = entry.isRemoved === true && policy.hasReturned !== true;
+  const isUndone = !isRemoved && policy.isUndone?.(live.key) !== false;
   const before = desired.policies?.withheld?.get(live.key) ?? (isUndone ? policy.pinnedTime : undefined);
   return before !== undefined && live.hasApplyEntry && (live.created || 0) < before;
 }

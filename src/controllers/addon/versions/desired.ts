@@ -188,7 +188,8 @@ function policiesOf(
       passwords: isPackage ? { has: (key: string) => guards.passwordsOf?.(addon)?.has(key) === true } : undefined,
     };
     if (keepsAll({ stage, version })) return { ...always, keep: reason };
-    if (version.kind === "revision") return { ...always, ...policyOfRevision(addon, version, stage) };
+    if (version.kind === "revision")
+      return { ...always, ...policyOfRevision(addon, version, stage), hasReturned: hasReturned(view, version) };
     const own = view ?? nameless;
     const isUnknown = own !== undefined && own.rendered === undefined;
     return {
@@ -234,6 +235,11 @@ function staysInstalled(name: string, { version, stage }: Decision, newest: Lagg
   if (version.kind !== "revision") return false;
   if (stage === "pinned" && addonsIn(version.revision).has(name)) return true;
   return (stage === "lagging" ? version.revision : newest)?.source?.packages[name] !== undefined;
+}
+
+/** See `RemovalPolicy.hasReturned`. */
+function hasReturned(view: PackageView | undefined, { revision }: RevisionVersion): boolean {
+  return view !== undefined && !view.isUninstalled && !addonsIn(revision).has(view.name);
 }
 
 /**
