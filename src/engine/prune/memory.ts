@@ -258,7 +258,7 @@ function isIgnored({ policies, isEmpty }: DesiredSet): boolean {
 
 /** Whether a desired set lists the source's errors. They do not end because the files are missing or outdated. */
 function reportsErrors(desired: DesiredSet): boolean {
-  return desired.isHeld || !isIgnored(desired);
+  return desired.isHeld ? desired.snapshot !== undefined : !isIgnored(desired);
 }
 
 /**
