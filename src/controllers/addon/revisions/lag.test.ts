@@ -5,10 +5,10 @@ import { LagCheck } from "./lag.ts";
 
 function setUp(options = {}) {
   const [clock, onEnd] = [new ManualClock(), vi.fn()];
-  const findLag = async ({ files }: { files: string }, _: AbortSignal, isChanging: boolean) => {
+  const findLag = vi.fn(async ({ files }: { files: string }, _: AbortSignal, isChanging: boolean) => {
     const own = files === "old" ? 1 : isChanging && "changing";
     return own ? { own, newest: 2, node: "cp-2", has: "newest" } : undefined;
-  };
+  });
   const lag = new LagCheck({
     nodes: { findLag },
     store: { load: async (revision: number) => ({ revision }) },
@@ -23,12 +23,12 @@ function setUp(options = {}) {
   } as never);
   const write = (files: string, agoMs = 0) =>
     lag.take({ files, snapshot: { lastChange: { at: clock.monotonic() - agoMs } } } as never);
-  return { lag, clock, onEnd, write };
+  return { lag, clock, onEnd, write, findLag };
 }
 
 describe("files that look new", () => {
   it.each([
-    ["they have settled", {}, 2_000],
+    ["they have settled", {}, 10_000],
     ["there is no settle time", { settleMs: undefined }, 0],
   ])("do not lag if %s", async (_, options, agoMs) => {
     const { lag, write } = setUp(options);
@@ -43,11 +43,22 @@ describe("files that look new", () => {
     await write("new", 500);
     await lag.check();
 
-    await clock.advance(1_499);
+    await clock.advance(9_499);
     expect(lag.lag).toMatchObject({ revision: { revision: 2 }, reason: expect.stringContaining("still changing") });
     await clock.advance(1);
     expect(lag.lag).toBeUndefined();
     expect(onEnd).toHaveBeenCalledOnce();
+  });
+
+  it("count as changing until a comparison with the other nodes succeeds", async () => {
+    const { lag, clock, write, findLag } = setUp();
+    await write("new");
+    findLag.mockRejectedValueOnce(new Error("timeout"));
+
+    await clock.advance(10_000);
+    expect(lag.isChanging).toBe(true);
+    await clock.advance(10_000);
+    expect(lag.lag).toBeUndefined();
   });
 
   it.each([

@@ -16,8 +16,8 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
   /**
-   * How old the files must be at startup to count as newer than another node's. After a later change, it takes at least
-   * {@link UPGRADED_MS}. Default: files count at once.
+   * How long the files must be unchanged to count as newer than another node's. At least {@link UPGRADED_MS} is used. Default:
+   * files count at once.
    */
   readonly settleMs?: number | undefined;
   readonly clock: Clock;
@@ -45,8 +45,6 @@ export class LagCheck {
   readonly #ports: LagCheckPorts;
   #directory: AddonSnapshot | undefined;
   #lag: NodeLag | undefined;
-  /** The monotonic time until which the files count as changing. */
-  #settlesAt = Number.NEGATIVE_INFINITY;
   /**
    * The revision to apply while the source cannot be read or verified. Undefined if this leader had already read the newest
    * files when the failure began, because it then keeps applying those.
@@ -81,14 +79,7 @@ export class LagCheck {
   /** Called with a new state of the directory. */
   async take(directory: AddonSnapshot): Promise<void> {
     const isFirst = this.#directory === undefined;
-    const { failure, artifact, lastChange } = directory.snapshot;
-    const { settleMs } = this.#ports;
-    if (
-      settleMs !== undefined &&
-      lastChange !== undefined &&
-      lastChange.at !== this.#directory?.snapshot.lastChange?.at
-    )
-      this.#settlesAt = lastChange.at + (isFirst ? settleMs : Math.max(settleMs, UPGRADED_MS));
+    const { failure, artifact } = directory.snapshot;
     // Check the lag again if the source no longer has an artifact. That happens when the artifact's signing key is removed.
     const hasLostArtifact = artifact === undefined && this.#directory?.snapshot.artifact !== undefined;
     this.#directory = directory;
@@ -104,8 +95,15 @@ export class LagCheck {
     return this.#checks.run(() => this.#check());
   }
 
+  /** For how much longer the files count as changing. */
+  #settlesInMs(): number {
+    const [{ settleMs, clock }, lastChange] = [this.#ports, this.#directory?.snapshot.lastChange];
+    if (settleMs === undefined || lastChange === undefined) return 0;
+    return Math.max(0, lastChange.at + Math.max(settleMs, UPGRADED_MS) - clock.monotonic());
+  }
+
   async #check(): Promise<void> {
-    const { nodes, store, read, clock, log, changeLog, signal } = this.#ports;
+    const { nodes, store, read, log, changeLog, signal } = this.#ports;
     // If the newest revision is missing or damaged, still report the lag: this node's directory is outdated either way.
     const load = (revision: number): Promise<Revision | undefined> =>
       store.load(revision, signal).catch((error: unknown): undefined => {
@@ -113,7 +111,7 @@ export class LagCheck {
       });
     const find = async (): Promise<NodeLag | undefined> => {
       try {
-        const isChanging = clock.monotonic() < this.#settlesAt;
+        const isChanging = this.#settlesInMs() > 0;
         const lag = this.#directory && (await nodes?.findLag(this.#directory, signal, isChanging));
         changeLog.clear("nodes");
         return (
@@ -164,11 +162,11 @@ export class LagCheck {
    * Without `why`, ending the lag takes two checks in a row that find no newer directory on another node. The first
    * schedules the second, and passes a `why` to it.
    */
-  #checkLater(why: string | undefined): void {
+  #checkLater(why: string | undefined, minWaitMs = 0): void {
     this.#cancel();
     if (this.#lag === undefined) return;
     const [{ clock }, { isChanging }] = [this.#ports, this.#lag];
-    const waitMs = isChanging ? Math.max(0, this.#settlesAt - clock.monotonic()) : UPGRADED_MS;
+    const waitMs = isChanging ? Math.max(minWaitMs, this.#settlesInMs()) : UPGRADED_MS;
     this.#cancel = clock.after(waitMs, () => void this.#checkAgain(isChanging ? "it has stopped changing" : why));
   }
 
@@ -176,12 +174,10 @@ export class LagCheck {
     const { nodes, log, onEnd, signal } = this.#ports;
     const [directory, before] = [this.#directory, this.#lag];
     if (nodes === undefined || directory === undefined || before === undefined) return;
-    // If the request fails, assume that this node still lags.
-    const reason = await nodes.findLag(directory, signal).then(
-      (lag) => lag && describeLag(lag),
-      () => before.reason,
-    );
+    const [found] = await Promise.allSettled([nodes.findLag(directory, signal)]);
     if (signal.aborted || this.#directory !== directory || this.#lag !== before) return;
+    if (found.status === "rejected") return this.#checkLater(undefined, UPGRADED_MS);
+    const reason = found.value && describeLag(found.value);
     if (reason !== undefined && before.isChanging) {
       this.#lag = { ...before, reason, isChanging: false };
       log.warn("{lag}", { lag: reason });
