@@ -116,7 +116,7 @@ export class SetParts {
       removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),
       onConfirmed: (confirmation, objects) => note(confirmationEntry(confirmation, objects, clock.now())),
     });
-    const files = (): AddonSnapshot["snapshot"] | undefined => this.pipeline.current?.snapshot;
+    const files = (): AddonSnapshot | undefined => this.pipeline.current;
     this.unrecorded = new UnrecordedVersions({ ...ports, ...this, node: options.node, files });
     this.nodes = this.#buildNodes();
     this.records = new AddonRecords({ ...this, keepsRevisions: Boolean(revisions?.limit), signal });

@@ -9,25 +9,34 @@ import type { PackageView } from "./package-view.ts";
 
 const SHORT_DIGEST = 12;
 
-interface Files {
+/** What Keelson has read from the source. */
+export interface Files {
   readonly snapshot: ManifestSnapshot | undefined;
   readonly addons: DesiredAddons | undefined;
   readonly packages?: readonly PackageView[] | undefined;
 }
 
-/** A digest for each plain add-on with an error, an empty file or a mistyped label. Renaming the add-on does not change it. */
-export function errorDigests(
-  { snapshot, addons, packages = [] }: Files,
-  remarks: DesiredSet["remarks"],
-): ReadonlyMap<string, string> {
-  const errors = [
+interface FileError {
+  readonly file: string;
+  readonly line?: number | undefined;
+  readonly message: string;
+}
+
+/** Everything that can hide an object: errors, empty files and mistyped labels. */
+export function errorsIn({ snapshot, addons }: Files, remarks: DesiredSet["remarks"]): readonly FileError[] {
+  return [
     ...(snapshot?.problems ?? []),
     ...[...(snapshot?.blank ?? [])].map((file) => ({ file, line: 0, message: "empty" })),
     ...(addons?.omitted ?? []).flatMap(({ manifest, hint }) => (hint ? { ...manifest.origin, message: hint } : [])),
     ...remarks.flatMap(({ severity, origin, code }) => (severity === "error" ? { ...origin, message: code } : [])),
   ];
+}
+
+/** A digest for each plain add-on with an error. Renaming the add-on does not change it. */
+export function errorDigests(files: Files, remarks: DesiredSet["remarks"]): ReadonlyMap<string, string> {
+  const { packages = [] } = files;
   const byAddon = new Map<string, Set<string>>();
-  for (const { file, line, message } of errors.filter((each) => isAddonFile(each.file))) {
+  for (const { file, line, message } of errorsIn(files, remarks).filter((each) => isAddonFile(each.file))) {
     const addon = addonAt(file, packages);
     byAddon.set(
       addon,

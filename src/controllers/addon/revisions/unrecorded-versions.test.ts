@@ -7,7 +7,7 @@ const object = (name: string, digest: string, mode = "Reconcile") => ({
   manifest: { origin: { file: `${name}/objects.yaml` }, package: { name } },
 });
 const setOf = (objects: object) =>
-  ({ objects: new Map(Object.entries(objects).map(([key, each]) => [key, { key, ...each }])) }) as never;
+  ({ remarks: [], objects: new Map(Object.entries(objects).map(([key, each]) => [key, { key, ...each }])) }) as never;
 
 it("counts no change for a package that becomes the first to declare a shared Namespace", async () => {
   const versions = new UnrecordedVersions({ store: { list: async () => [] } } as never);
@@ -37,7 +37,10 @@ describe("a new leader", () => {
     };
     const versions = new UnrecordedVersions({
       store,
-      files: () => ({ problems: [{ file: "dns/typo.yaml" }] }),
+      files: () => ({
+        snapshot: { problems: [{ file: "dns/typo.yaml" }] },
+        addons: { omitted: [{ manifest: { origin: { file: "dns/label.yaml" } }, hint: "mistyped" }] },
+      }),
       changeLog,
       names: { statusConfigMap: "keelson-status" },
     } as never);
@@ -61,6 +64,7 @@ describe("a new leader", () => {
 
   it.each([
     ["a recorded error hides", "dns/typo.yaml", { "dns/": "1" }, ["web"]],
+    ["a recorded typo in a label hides", "dns/label.yaml", { "dns/": "1" }, ["web"]],
     ["a new error hides", "dns/typo.yaml", {}, ["dns/", "web"]],
     ["was removed beside a recorded error", "dns/removed.yaml", { "dns/": "1" }, ["dns/", "web"]],
   ])("compares an object that %s", async (_, file, errorDigests, expected) => {

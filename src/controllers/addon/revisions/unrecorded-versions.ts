@@ -9,9 +9,10 @@ import {
   setDigest,
 } from "../../../history/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
-import { addonOf, type ManifestSnapshot } from "../../../manifest/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
+import { errorsIn, type Files } from "../candidates/error-digests.ts";
 import type { SetNames } from "../state/identity.ts";
 import { addedSince, type Unrecorded, unrecordedSince, writeUnrecorded } from "../state/unrecorded.ts";
 import { objectsOf } from "./set-digests.ts";
@@ -22,7 +23,7 @@ export interface UnrecordedPorts {
   readonly names: SetNames;
   readonly node: string | undefined;
   /** The source's current files. */
-  readonly files?: () => Pick<ManifestSnapshot, "contentDigest" | "problems" | "blank"> | undefined;
+  readonly files?: () => Files | undefined;
   readonly clock: Clock;
   readonly changeLog: ChangeLog;
 }
@@ -121,8 +122,8 @@ export class UnrecordedVersions {
     const members = await store.members(newest.revision, signal);
     this.#recorded = members;
     // The revision has already recorded the absence of an object that waits for its prune, or that an error hides.
-    const { problems = [], blank = [] } = this.#ports.files?.() ?? {};
-    const invalidFiles = new Set([...problems.map(({ file }) => file), ...blank]);
+    const files = this.#ports.files?.();
+    const invalidFiles = new Set(files && errorsIn(files, desired.remarks).map(({ file }) => file));
     const compared = [...members].filter(([key, entry]) => {
       const isHidden = invalidFiles.has(entry.file) && newest.errorDigests?.[addonOfEntry(entry)] !== undefined;
       return desired.objects.has(key) || !(entry.isLeaving || isHidden);
@@ -153,7 +154,7 @@ export class UnrecordedVersions {
       if (after === undefined) return;
       const added = this.#addedSince(after);
       if (equalJson([addons, added], [unrecordedSince(after, this.#stored), addedSince(after, this.#stored)])) return;
-      const digest = node === undefined ? this.#ports.files?.()?.contentDigest : undefined;
+      const digest = node === undefined ? this.#ports.files?.()?.snapshot?.contentDigest : undefined;
       const files = digest === undefined ? undefined : { digest, at: clock.now() };
       const value = { after, addons, node, files, ...(added.length > 0 && { added }) };
       await writeUnrecorded({ client: term.client, signal }, names, value);
