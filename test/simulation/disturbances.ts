@@ -159,9 +159,8 @@ function needsRunningLeader(simulation: Simulation): boolean {
  */
 async function returnsAfterMove({ sources, source, disturbed }: Simulation, addon: Addon): Promise<boolean> {
   if (isPackage(addon) || !sources.at(-2)?.addons[addon.id]?.isRemoved) return false;
-  const { objects = [], waiting = [] } = (await disturbed.status())?.held ?? {};
   const ofOthers = Object.entries(source.owners).flatMap(([name, owner]) => (owner === addon.id ? [] : name));
-  return [...objects, ...waiting].some(({ object }) => ofOthers.includes(object.name));
+  return (await disturbed.pendingPrunes()).some((name) => ofOthers.includes(name));
 }
 
 /**

@@ -14,19 +14,22 @@ const BEFORE_COPIED_MS: readonly number[] = [1_000, 200, 0, -100, -400, -1_500];
 const STOPS_MS: readonly number[] = [5, 15, 30, 50, 80, 150];
 const KINDS: readonly string[] = ["folder", "kustomize", "chart"];
 const COPY_MS = 1_200;
+const LONG_GAP_MS = 8_000;
 /** What has happened to the add-on's last version. */
-const SITUATIONS = ["applied", "typo", "partial-typo", "paused", "pinned", "removed"] as const;
+const SITUATIONS = ["applied", "typo", "partial-typo", "label-typo", "paused", "pinned", "removed"] as const;
 
-/** Installs two versions, and then delivers a third. */
-async function prepare(addon: ExtraAddon, situation: string): Promise<void> {
-  const filesOf = (version: number) => addon.filesOf({ version }, { isSplit: situation === "partial-typo" });
+/** Installs two versions, and then delivers a third. Returns the function that ends its pause or pin. */
+async function prepare(addon: ExtraAddon, situation: string): Promise<() => Promise<void>> {
+  const filesOf = (version: number) => addon.filesOf({ version }, { isSplit: situation.endsWith("-typo") });
   for (const version of [1, 2]) await addon.publish(filesOf(version));
-  if (situation === "paused") await addon.hold("pause");
-  const withTypo = (text: string): string =>
-    text.includes("kind: Deployment") ? text.replaceAll("metadata:\n  name", "typo: [\n$&") : text;
+  const release = await addon.hold(situation === "paused" ? "pause" : undefined);
+  const [right, wrong] = situation === "label-typo" ? ["Reconcile", "Reconcil"] : ["metadata:\n  name", "typo: [\n$&"];
+  const withTypo = (text: string): string => (text.includes("kind: Deployment") ? text.replaceAll(right, wrong) : text);
   const last = situation.endsWith("typo") ? mapFiles(filesOf(3), withTypo) : filesOf(3);
   await addon.publish(situation === "removed" ? {} : last);
-  if (situation === "pinned") await addon.run("rollback", addon.id, "--yes");
+  if (situation !== "pinned") return release;
+  await addon.run("rollback", addon.id, "--yes");
+  return () => addon.run("resume", addon.id);
 }
 
 /** Starts a leadership term. `n` chooses between a failover, a restart, and a restart before the add-ons are mounted. */
@@ -46,21 +49,24 @@ const previewUnderNewLeader: StepKind["play"] = async (simulation, _, { how = ""
   const [kind = "", situation = ""] = how.split("/");
   const addon = new ExtraAddon(simulation, CHECK, kind, kind === "chart" ? ["pre-hooks", "generated"] : []);
   const preview = async (): Promise<string> => {
-    const { code, out } = await world.keelson(["rollback", addon.id, "--dry-run"]);
-    return `exit code ${code}, changes [${out.match(/(?<=^ *)[-+] \S+$/gm) ?? ""}]`;
+    const { code, out, err } = await world.keelson(["rollback", addon.id, "--dry-run"]);
+    simulation.require(code === 0, CHECK, `the preview exits with ${code}: ${err}`);
+    return `the changes [${out.match(/(?<=^ *)[-+] \S+$/gm) ?? ""}]`;
   };
-  await prepare(addon, situation);
+  const release = await prepare(addon, situation);
   const before = await preview();
   await beginTerm(simulation, n);
   for (const after of await Promise.all(STARTS_MS.map((ms) => machine.sleep(ms).then(preview))))
     simulation.require(after === before, CHECK, `a rollback had ${before}, and under the new leader has ${after}`);
   await machine.sleep(LAG_ENDS_MS);
-  if (situation === "paused" || situation === "pinned")
-    await addon.run(situation === "paused" ? "unpause" : "resume", addon.id);
+  await release();
   if (situation.endsWith("typo")) await addon.publish(addon.filesOf({ version: 4 }));
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
 };
+
+const without = (files: Node["files"], prefix: string): Node["files"] =>
+  Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(prefix)));
 
 /** Upgrades an extra add-on while a follower gets no files. That node must not downgrade it when `lead` elects it. */
 async function withOutdatedNode(
@@ -98,8 +104,7 @@ const electDuringCopy: StepKind["play"] = (simulation, _, { how = "", n = 0 }) =
   const [kind = "", start] = how.split("/");
   return withOutdatedNode(simulation, { kind, isRunning: start === "running" }, async (node, { id }) => {
     const { files } = node;
-    const copyAllBut = (prefix: string): void =>
-      world.copy(node, Object.fromEntries(Object.entries(files).filter(([path]) => !path.startsWith(prefix))));
+    const copyAllBut = (prefix: string): void => world.copy(node, without(files, prefix));
     if (start === "empty" || start === "starting") copyAllBut("addons/");
     if (start !== "starting") world.start(node);
     await machine.sleep(3_000);
@@ -111,6 +116,20 @@ const electDuringCopy: StepKind["play"] = (simulation, _, { how = "", n = 0 }) =
     await copied;
   });
 };
+
+/** Starts an outdated node as the leader during a long gap in the copy of its old files. The first part matches no revision. */
+const startDuringCopy: StepKind["play"] = (simulation, _, { how = "", n = 0 }) =>
+  withOutdatedNode(simulation, { kind: how, isRunning: false }, async (node) => {
+    const [{ disturbed: world, machine }, { files }] = [simulation, node];
+    const first = Object.entries(files).filter(([path]) => path.startsWith("addons/base"));
+    world.copy(node, without(files, "addons/"));
+    world.copy(node, { ...node.files, ...Object.fromEntries(first) });
+    const copied = machine.sleep(LONG_GAP_MS).then(() => world.copy(node, files));
+    await machine.sleep(1_000 * n);
+    await world.elect(node);
+    world.start(node);
+    await copied;
+  });
 
 /** Elects a running node that has missed an upgrade, and restarts its daemon before or just after the term has begun. */
 const stopAfterElection: StepKind["play"] = (simulation, _, { how = "", n = 0 }) =>
@@ -134,7 +153,11 @@ const electAfterUpgrade: StepKind["play"] = async (simulation, _, { how = "", n 
   await world.elect(node);
   const { code } = await world.keelson(["wait", ...(n % 2 === 0 ? [addon.id] : []), "--timeout=30s"]);
   const { image } = (await addon.get("Deployment"))?.spec.template.spec.containers[0] ?? {};
-  simulation.require(image.endsWith(":2"), "Truth/wait", `keelson wait exits with ${code}, and ${image} runs`);
+  simulation.require(
+    code === 0 && image.endsWith(":2"),
+    "Truth/wait",
+    `keelson wait exits with ${code}, and ${image} runs`,
+  );
   await addon.publish(files);
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
@@ -158,6 +181,7 @@ export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
     variants: withKinds(["empty", "old", "running", "starting"]),
     play: electDuringCopy,
   },
+  "start-during-copy": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: startDuringCopy },
   "stop-after-election": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: stopAfterElection },
   "elect-after-upgrade": { law: "Writer", weight: 1, hasNumber: true, variants: KINDS, play: electAfterUpgrade },
 };

@@ -263,9 +263,14 @@ export class World {
     return stored?.leftOut === undefined ? stored : JSON.parse((await this.keelson(["status", "-o", "json"])).out);
   }
 
-  async hasPendingPrunes(): Promise<boolean> {
+  /** The names of the objects whose prune is held or waits. */
+  async pendingPrunes(): Promise<readonly string[]> {
     const { objects = [], waiting = [] } = (await this.status())?.held ?? {};
-    return objects.length + waiting.length > 0;
+    return [...objects, ...waiting].map(({ object }) => object.name);
+  }
+
+  async hasPendingPrunes(): Promise<boolean> {
+    return (await this.pendingPrunes()).length > 0;
   }
 
   #environment(node: Node): Record<string, string> {
