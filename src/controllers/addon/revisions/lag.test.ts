@@ -52,12 +52,23 @@ describe("files that look new", () => {
 
   it("count as changing until a comparison with the other nodes succeeds", async () => {
     const { lag, clock, write, findLag } = setUp();
-    await write("new");
+    await write("new", 9_000);
     findLag.mockRejectedValueOnce(new Error("timeout"));
 
-    await clock.advance(10_000);
+    await clock.advance(1_000);
     expect(lag.isChanging).toBe(true);
-    await clock.advance(10_000);
+    await clock.advance(2_000);
+    expect(lag.lag).toBeUndefined();
+  });
+
+  it("stop lagging once the other nodes have them too", async () => {
+    const { lag, clock, write, findLag } = setUp();
+    await write("new");
+    expect(lag.isChanging).toBe(true);
+    findLag.mockResolvedValue(undefined);
+
+    await clock.advance(2_000);
+
     expect(lag.lag).toBeUndefined();
   });
 

@@ -34,6 +34,8 @@ interface NodeLag extends Lagging {
 
 /** Once a lagging node's directory has stopped changing for this long, the node's upgrade is assumed to be complete. */
 const UPGRADED_MS = 10_000;
+/** How often changing files are compared again. The other nodes may be getting the same files at the same time. */
+const COMPARE_MS = 2_000;
 /** Errors after which the same request may succeed. */
 const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "Unauthorized"] as const;
 
@@ -162,21 +164,23 @@ export class LagCheck {
    * Without `why`, ending the lag takes two checks in a row that find no newer directory on another node. The first
    * schedules the second, and passes a `why` to it.
    */
-  #checkLater(why: string | undefined, minWaitMs = 0): void {
+  #checkLater(why: string | undefined): void {
     this.#cancel();
     if (this.#lag === undefined) return;
     const [{ clock }, { isChanging }] = [this.#ports, this.#lag];
-    const waitMs = isChanging ? Math.max(minWaitMs, this.#settlesInMs()) : UPGRADED_MS;
-    this.#cancel = clock.after(waitMs, () => void this.#checkAgain(isChanging ? "it has stopped changing" : why));
+    const waitMs = isChanging ? Math.min(COMPARE_MS, this.#settlesInMs() || COMPARE_MS) : UPGRADED_MS;
+    const reason = isChanging ? "it has settled, or no other node has newer files" : why;
+    this.#cancel = clock.after(waitMs, () => void this.#checkAgain(reason));
   }
 
   async #checkAgain(why: string | undefined): Promise<void> {
     const { nodes, log, onEnd, signal } = this.#ports;
     const [directory, before] = [this.#directory, this.#lag];
     if (nodes === undefined || directory === undefined || before === undefined) return;
-    const [found] = await Promise.allSettled([nodes.findLag(directory, signal)]);
+    const isChanging = before.isChanging && this.#settlesInMs() > 0;
+    const [found] = await Promise.allSettled([nodes.findLag(directory, signal, isChanging)]);
     if (signal.aborted || this.#directory !== directory || this.#lag !== before) return;
-    if (found.status === "rejected") return this.#checkLater(undefined, UPGRADED_MS);
+    if (found.status === "rejected" || (isChanging && found.value !== undefined)) return this.#checkLater(undefined);
     const reason = found.value && describeLag(found.value);
     if (reason !== undefined && before.isChanging) {
       this.#lag = { ...before, reason, isChanging: false };
