@@ -165,8 +165,9 @@ export class RevisionRecorder {
   /**
    * Call before `desired` takes effect. Never rejects.
    *
-   * `desired` may replace an add-on version that is not in any revision yet. That version is stored first in two cases:
+   * `desired` may replace an add-on version that is not in any revision yet. That version is stored first in these cases:
    * - It is a package's render.
+   * - A user has pinned it. The next rollback looks for it in the history.
    * - An edit or a rollback replaces it while its revision is only waiting for another add-on to render.
    *
    * Other versions are not stored, so that rapid edits of plain manifests do not each create a revision.
@@ -183,7 +184,7 @@ export class RevisionRecorder {
     const hasWaited = this.#waitingSince !== undefined && isRequested;
     const isLost = (addon: string): boolean =>
       unrecorded.addons?.has(addon) === true
-        ? hasWaited || replaced.includes(addon)
+        ? hasWaited || replaced.includes(addon) || before?.decisions.of(addon).stage === "pinned"
         : hasWaited && this.#newest?.unapplied?.includes(addon) === true;
     if ([...changed].some(isLost)) await this.flush(withTimeout(signal, FLUSH_WITHIN_MS), "replaced").catch(() => {});
     this.#hiddenObjects = withLeaving(this.#hiddenObjects, this.#ports.engine.desired, desired);
