@@ -24,7 +24,7 @@ const runQuickly: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) 
   const [kind, ...verbs] = how.split("-") as [string, ...string[]];
   const addon = new ExtraAddon(simulation, CHECK, kind, kind === "chart" ? ["pre-hooks", "generated"] : []);
   for (const version of [1, 2, 3]) await addon.publish(addon.filesOf({ version, extra: version === 3 }));
-  // A rollback that is resumed before its revision is stored briefly counts as a newer version: see versions.md.
+  // The leader needs a moment to store the resumed version. Until then a rollback has another target: see versions.md.
   const gapMs = Math.max(GAPS_MS[n]!, how.endsWith("rollback-resume-rollback") ? 200 : 0);
   for (const verb of verbs) {
     if (verb === "settle") await simulation.settle();
