@@ -63,10 +63,9 @@ const returnUnderPin: StepKind["play"] = async (simulation, _, { how = "", n = 0
   await addon.publish({});
   await addon.run("rollback", String((await world.status())?.revision), "--yes");
   await addon.run("prune", addon.id, "--yes");
-  await addon.publish(
-    mapFiles(files, (text, path) => text + (path.endsWith("/keelson.yaml") ? ADDITIONS[how] : "")),
-    n,
-  );
+  const returned = mapFiles(files, (text, path) => text + (path.endsWith("/keelson.yaml") ? ADDITIONS[how] : ""));
+  // To a new process, a revert that one node has missed is a lag: see high-availability.md.
+  await addon.publish(returned, world.isNodeDown ? 0 : n);
   await addon.publish(files);
   await addon.run("resume");
   await simulation.settle(LAG_ENDS_MS);
