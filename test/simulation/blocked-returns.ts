@@ -63,6 +63,8 @@ const returnUnderPin: StepKind["play"] = async (simulation, _, { how = "", n = 0
   await addon.publish({});
   await addon.run("rollback", String((await world.status())?.revision), "--yes");
   await addon.run("prune", addon.id, "--yes");
+  const namesResume = world.prunes.at(-1)!.includes("keelson resume");
+  simulation.require(namesResume, "Truth/status", "keelson prune does not say that the uninstall waits for a resume");
   const returned = mapFiles(files, (text, path) => text + (path.endsWith("/keelson.yaml") ? ADDITIONS[how] : ""));
   // To a new process, a revert that one node has missed is a lag: see high-availability.md.
   await addon.publish(returned, world.isNodeDown ? 0 : n);

@@ -207,11 +207,12 @@ export function holdOf({ record, situation, error }: PackageState): RemovalHold 
       return undefined;
     const failure = error ?? run?.failure?.message;
     const hooks = hookNames(active, DELETE_EVENTS);
+    const awaited = isFollowing ? AWAITING_HOOKS : `${AWAITING_HOOKS}, after keelson resume or the end of a lag`;
     return {
       reason: `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`,
       waitsFor:
         failure === undefined
-          ? AWAITING_HOOKS
+          ? awaited
           : `${AWAITING_HOOKS}: ${failure}; to skip them, restore the package with hooks: Skip`,
     };
   }
