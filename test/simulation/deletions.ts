@@ -40,12 +40,14 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
 
 /**
  * Whether the add-on waits for `keelson adopt`, as the status `message` says. An uninstall keeps the add-on's password. If
- * the add-on then returns with another chart or other values, a user must run `keelson adopt` first.
+ * the add-on then returns with another chart or other values, a user must run `keelson adopt` first. The same goes for an
+ * add-on that a rollback has brought back: see docs/reference/packages.md.
  */
 export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
   const [{ effects }, { id }] = [world.cluster, addon];
   const hasPassword = ["generated", "kept", "token"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
-  return hasPassword && wasUninstalled(world, addon) && message.includes(`keelson adopt helm/${id}`);
+  const isLeft = hasPassword || effects.running(id) !== undefined;
+  return isLeft && wasUninstalled(world, addon) && message.includes(`keelson adopt helm/${id}`);
 }
 
 /** Remembers the outcomes that Keelson has reported for removed objects, and checks them. */
