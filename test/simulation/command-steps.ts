@@ -144,10 +144,9 @@ function hasLostName({ source, beliefs, disturbed }: Simulation, addon: Addon): 
   return source.addons[addon.id]!.hasTypo === true && isRolledBack && isRenamed;
 }
 
-/** Runs one of the commands that the status suggests, as printed. */
-async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
-  if (hasLostName(simulation, addon)) return;
-  const advice = await simulation.both(async (world) => {
+/** The commands that the add-on's status suggests in each run. */
+function readAdvice(simulation: Simulation, addon: Addon): Promise<readonly { purpose: string; args: string[] }[][]> {
+  return simulation.both(async (world) => {
     const { out } = await world.keelson(["status", world.nameOf(addon)]);
     // If the status warns "Fix the source first", ignore its prune command: a real user would not confirm that deletion.
     const text = out.includes("Fix the source first") ? out.replace(/^.*keelson prune.*$/gm, "") : out;
@@ -158,6 +157,17 @@ async function followAdvice(simulation: Simulation, addon: Addon, pick: number):
         .map((word) => (word === "DIR" ? world.directoryOf(world.checkout) : word.replaceAll("'", ""))),
     }));
   });
+}
+
+/** Runs one of the commands that the status suggests, as printed. */
+async function followAdvice(simulation: Simulation, addon: Addon, pick: number): Promise<void> {
+  if (hasLostName(simulation, addon)) return;
+  let advice = await readAdvice(simulation, addon);
+  // A restarted daemon offers to confirm a waiting prune at once, and the other one only after five minutes.
+  if (new Set(advice.map((own) => own.some(({ args }) => args[0] === "prune"))).size > 1) {
+    await simulation.settle(5 * 60_000);
+    advice = await readAdvice(simulation, addon);
+  }
   const chosen = advice[0]![pick % advice[0]!.length];
   if (chosen === undefined) return;
   // A new leader does not render a paused chart, so it has no advice for the render error that the former one reported.
