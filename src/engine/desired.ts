@@ -356,3 +356,8 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
   if (resource === undefined) return [namespaced, at("")];
   return [resource.namespaced ? namespaced : at("")];
 }
+
+/** Whether the desired set stands in for outdated files. It may then lack objects that the newest files declare. */
+export function isLagging({ policies, isHeld }: DesiredSet): boolean {
+  return policies?.isSuspended === true && !isHeld;
+}

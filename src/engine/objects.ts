@@ -2,7 +2,7 @@ import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import { addonOf } from "../manifest/index.ts";
 import { decide, isLeavingJob, type ObjectFacts, staysEnsured } from "./decide.ts";
-import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
+import { type DesiredObject, type DesiredSet, isLagging, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
 import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
 import { type Baseline, baselineOf, type LiveRecord } from "./live/record.ts";
@@ -350,6 +350,7 @@ export class Objects {
     const of = desired?.manifest.package;
     const release = of?.isChart === true ? this.#desired.releases?.get(of.name) : undefined;
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
+    else if (live !== undefined && isLagging(this.#desired)) jobs.seenWithoutManifest(live);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
     // Forget that a finished Job existed. Otherwise, recreating the Job in a later upgrade would be reported as reverting

@@ -56,6 +56,20 @@ describe("FinishedJobs", () => {
     expect(jobs.state()).toHaveLength(isDone ? 1 : 0);
   });
 
+  it.each([
+    ["succeeded", { expires: 0 }, true],
+    ["failed", { expires: 0, hasFailed: true }, false],
+    ["was deleted while it ran", {}, false],
+    ["came from another manifest", { expires: 0, applied: digest(2) }, false],
+  ])("decides about a Job that %s while the files were outdated", (_, state, isDone) => {
+    const jobs = new FinishedJobs(clock);
+
+    jobs.seenWithoutManifest(live(of, state));
+
+    expect(jobs.isDone(desired(of), { id: "current" })).toBe(isDone);
+    expect(jobs.isDone(desired(of), { id: "next" })).toBe(false);
+  });
+
   it("runs a changed manifest, whether it changed before or after the Job was removed", () => {
     const changed = desired(of, { digest: digest(2) });
     const jobs = new FinishedJobs(clock);

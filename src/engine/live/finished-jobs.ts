@@ -146,6 +146,18 @@ export class FinishedJobs {
     }
   }
 
+  /**
+   * Records the success of a Job whose manifest this process does not have, because its files are outdated. The leader that
+   * created the Job may have stopped before it stored a record.
+   */
+  seenWithoutManifest({ key, applied, expires, hasFailed, package: of }: LiveRecord): void {
+    if (applied === undefined || expires === undefined) return;
+    this.#running.delete(key);
+    if (hasFailed === true) return;
+    this.#others.delete(key);
+    this.#jobs.set(key, { key, digest: applied, expires, ...(of !== undefined && { package: of }) });
+  }
+
   /** The back-off of a failed Job that is desired but missing. Undefined if there is no back-off, or if it has ended. */
   backoffOf({ key, digest }: DesiredObject): JobBackoff | undefined {
     const job = this.#jobs.get(key);
@@ -178,8 +190,8 @@ export class FinishedJobs {
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
-    // If the record names no chart release, an earlier Keelson version stored it. Assume the current chart release, so that
-    // upgrading Keelson does not rerun the Job.
+    // A record names no chart release if an earlier Keelson version or a lagging leader stored it. Assume the current chart
+    // release, so that the Job does not run again.
     if (job.release === undefined && release !== undefined)
       this.#jobs.set(key, { ...job, release: release.id, package: manifest.package?.name ?? "" });
     return release === undefined || (job.release ?? release.id) === release.id;
@@ -194,7 +206,8 @@ export class FinishedJobs {
       const own = this.#jobs.get(job.key);
       // For a chart's Job, prefer the record that the previous leader stored. While this process was a follower, it may have
       // had outdated chart manifests, so its own record may name the wrong chart installation or upgrade.
-      if (own === undefined || (own.digest === job.digest && own.release !== undefined)) this.#jobs.set(job.key, job);
+      if (own === undefined || (own.digest === job.digest && (own.release ?? job.release) !== undefined))
+        this.#jobs.set(job.key, job);
       else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }
   }

@@ -1,6 +1,6 @@
 import type { ApiResource, Discovery } from "../../kube/index.ts";
 import { type GroupKind, type GroupVersionKind, groupKindKey } from "../../object/index.ts";
-import type { DesiredSet } from "../desired.ts";
+import { type DesiredSet, isLagging } from "../desired.ts";
 
 /** One kind to watch or list. */
 export interface ScopedKind {
@@ -60,7 +60,9 @@ export async function computeScope(desired: DesiredSet, prune: PruneScope, disco
     const gk = groupKindKey(resource);
     if (seen.has(gk) || unwatched.has(gk) || !canWatch(resource)) return;
     seen.add(gk);
-    kinds.set(`${gk}@${resource.version}`, { resource, metadataOnly: prune.isWarm !== true });
+    // A leader with outdated files must see the status of the Jobs that the previous leader has started.
+    const isFull = prune.isWarm === true || (gk === "Job.batch" && isLagging(desired));
+    kinds.set(`${gk}@${resource.version}`, { resource, metadataOnly: !isFull });
   }
 }
 
