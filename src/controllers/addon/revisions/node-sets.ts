@@ -9,7 +9,7 @@ import type { AddonSnapshot } from "../candidates/pipeline.ts";
 import type { SetNames } from "../state/identity.ts";
 import { filesMark, notedFiles, releaseMark, timeMark } from "../state/node-releases.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
-import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
+import type { Unrecorded } from "../state/unrecorded.ts";
 import { addKnown, appended, knownIn, shortened, withKnown } from "./known-directories.ts";
 import { filesOf, isSameFiles } from "./node-files.ts";
 import { type Lag, lagOf, NOTHING } from "./node-lag.ts";
@@ -109,9 +109,9 @@ export class NodeSets {
       this.#ports.digests.ofFiles(snapshot, desired, this.#ports.evidence.mounts),
       filesOf(snapshot.snapshot),
     ];
-    const hasSameFiles = (name: string): boolean =>
-      own?.data[name] === same || (files !== undefined && notedFiles(own, name) === files);
-    const noted = new Map(Object.entries(own?.data ?? {}).filter(([name]) => name !== node && !hasSameFiles(name)));
+    const isOther = ([name, digest]: readonly [string, string]): boolean =>
+      name !== node && digest !== same && (files === undefined || notedFiles(own, name) !== files);
+    const noted = new Map(Object.entries(own?.data ?? {}).filter(isOther));
     const lagWith = async (directory: Digest): Promise<Lag | undefined> => {
       const unrecorded = this.#ports.unrecorded();
       const lag = lagOf({ node, directory, revisions, noted, expired: knownIn(own), unrecorded });
@@ -133,11 +133,7 @@ export class NodeSets {
       { digest: lag ? digest : same, filesSequence: snapshot.filesSequence, files, isActive: false },
       signal,
     );
-    if (lag !== undefined || !isChanging) return lag;
-    // The files are complete if a leader has applied them, or has begun to.
-    const [newest, unrecorded] = [revisions.at(-1), this.#ports.unrecorded()];
-    const isBegun = unrecordedSince(newest?.revision, unrecorded).length > 0 && hasSameFiles(unrecorded?.node ?? "");
-    if (isBegun || same === newest?.digest) return undefined;
+    if (lag !== undefined || !isChanging || same === revisions.at(-1)?.digest) return lag;
     const ifEmpty = await lagWith(NOTHING);
     return ifEmpty && { ...ifEmpty, own: "changing" };
   }
