@@ -8,6 +8,7 @@ import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { HOOK_OBJECT_STEPS } from "./hook-objects.ts";
+import { INTERRUPTED_STEPS } from "./interrupted-upgrades.ts";
 import { LAGGING_COMMAND_STEPS } from "./lagging-commands.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
@@ -49,6 +50,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...QUICK_COMMAND_STEPS,
   ...LAGGING_COMMAND_STEPS,
   ...NEW_LEADER_STEPS,
+  ...INTERRUPTED_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */
