@@ -46,6 +46,8 @@ export class Beliefs {
    * uninstall. So if such an add-on comes back, Keelson treats it as an upgrade and runs no install hook.
    */
   readonly deletedByRollback: Set<string> = new Set();
+  /** Add-ons whose running objects a rollback has created. */
+  readonly restoredByRollback: Set<string> = new Set();
   /**
    * For each add-on, the versions that Keelson rolled back automatically. Each entry includes the replica count, so the same
    * version with another replica override is a different entry.

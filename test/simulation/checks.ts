@@ -192,7 +192,7 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
       stampOf(source, addon.id),
       entryOf(status, calm, addon),
     ];
-    if (awaitsAdoption(calm, addon, entry?.message)) continue;
+    if (awaitsAdoption(simulation, addon, entry?.message)) continue;
     const said = `the status says ${entry?.state} (${entry?.stage}): ${entry?.message}`;
     simulation.require(running === wanted, "Truth/progress", `${addon.id} runs ${running}, not ${wanted}; ${said}`);
     // The pause of another add-on holds the deletion of an object that has moved from there.
@@ -334,6 +334,7 @@ export async function observe(simulation: Simulation): Promise<void> {
       .map(({ stamp }) => stamp);
     if (running !== undefined) beliefs.deletedByRollback.delete(id);
     else if (beliefs.isSetPinned && stamps.length > 0) beliefs.deletedByRollback.add(id);
+    noteRestoration(simulation, id);
     if (entryOf(statuses[0], calm, addon)?.stage === "current" && isFree(simulation, addon))
       beliefs.refreshing.delete(id);
     const isRolledBack = entryOf(statuses[0], calm, addon)?.stage === "rolled-back";
@@ -347,6 +348,15 @@ export async function observe(simulation: Simulation): Promise<void> {
     if (isRolledBack || stamps.length > 1) beliefs.lineage.delete(id);
     else noteLineage(simulation, id, running);
   }
+}
+
+function noteRestoration(simulation: Simulation, id: string): void {
+  const { beliefs, calm, source } = simulation;
+  const last = simulation.effectsIn(calm).findLast(({ key, what }) => key === `Deployment/${id}` && what !== "updated");
+  if (last === undefined) return;
+  if (last.what === "created" && (beliefs.isPinned(id) || source.addons[id]!.isRemoved))
+    beliefs.restoredByRollback.add(id);
+  else beliefs.restoredByRollback.delete(id);
 }
 
 function noteLineage({ beliefs, source }: Simulation, id: string, running: string | undefined): void {

@@ -300,7 +300,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     fits: ({ kind }) => kind === "chart",
     play: async (simulation, addon) => {
       const { message } = (await simulation.calm.status())?.addons?.find(({ name }) => name === addon.id) ?? {};
-      if (!awaitsAdoption(simulation.calm, addon, message)) return;
+      if (!awaitsAdoption(simulation, addon, message)) return;
       for (const { code, err } of await simulation.both((world) => world.keelson(["adopt", `helm/${addon.id}`])))
         simulation.require(code === 0, "Truth/advice", `keelson adopt exits with ${code}: ${err}`);
       simulation.touch(addon.id);

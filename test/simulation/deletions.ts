@@ -43,10 +43,10 @@ function outcomesIn(held: HeldReport | undefined): Map<string, Pick<Reported, "o
  * the add-on then returns with another chart or other values, a user must run `keelson adopt` first. The same goes for an
  * add-on that a rollback has brought back: see docs/reference/packages.md.
  */
-export function awaitsAdoption(world: World, addon: Addon, message = ""): boolean {
+export function awaitsAdoption({ calm: world, beliefs }: Simulation, addon: Addon, message = ""): boolean {
   const [{ effects }, { id }] = [world.cluster, addon];
   const hasPassword = ["generated", "kept", "token"].some((name) => effects.live(`Secret/${id}-${name}`) !== undefined);
-  const isLeft = hasPassword || effects.running(id) !== undefined;
+  const isLeft = hasPassword || beliefs.restoredByRollback.has(id);
   return isLeft && wasUninstalled(world, addon) && message.includes(`keelson adopt helm/${id}`);
 }
 

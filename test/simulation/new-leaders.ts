@@ -16,7 +16,7 @@ const KINDS: readonly string[] = ["folder", "kustomize", "chart"];
 const COPY_MS = 1_200;
 const LONG_GAP_MS = 8_000;
 /** What has happened to the add-on's last version. */
-const SITUATIONS = ["applied", "typo", "partial-typo", "label-typo", "paused", "pinned", "removed"] as const;
+const SITUATIONS = ["applied", "typo", "partial-typo", "paused", "pinned", "removed"] as const;
 
 /** Installs two versions, and then delivers a third. Returns the function that ends its pause or pin. */
 async function prepare(addon: ExtraAddon, situation: string): Promise<() => Promise<void>> {
@@ -171,7 +171,8 @@ export const NEW_LEADER_STEPS: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 1,
     hasNumber: true,
-    variants: withKinds(SITUATIONS),
+    // Only plain manifests have a mode label.
+    variants: [...withKinds(SITUATIONS), "folder/label-typo"],
     play: previewUnderNewLeader,
   },
   "elect-during-copy": {
