@@ -211,9 +211,7 @@ export function holdOf({ record, situation, error }: PackageState): RemovalHold 
     return {
       reason: `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`,
       waitsFor:
-        failure === undefined
-          ? awaited
-          : `${AWAITING_HOOKS}: ${failure}; to skip them, restore the package with hooks: Skip`,
+        failure === undefined ? awaited : `${awaited}: ${failure}; to skip them, restore the package with hooks: Skip`,
     };
   }
   if (!isFollowing) return undefined;
