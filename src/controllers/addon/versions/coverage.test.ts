@@ -47,6 +47,14 @@ function pinned({
 const UPGRADED = { target: "base/k=1 db/a=1", covers: "a new", running: "base/k=1 db/a=1" };
 
 describe("the pin of an add-on", () => {
+  it.each([2, 3])("gives up a new object that has moved out as version %i, and keeps its content", (version) => {
+    const source = `base/k=1 db/a=2 web/new=${version}`;
+
+    const { addons, enforced } = pinned({ ...UPGRADED, running: "base/k=1 db/a=2 db/new=2", source });
+
+    expect([enforced, addons.toSorted()]).toEqual(["a=1 k=1 new=2", ["base/", "db/", "web/"]]);
+  });
+
   it.each([
     { name: "removes what the undone change introduced", source: "base/k=1 db/a=2 db/new=2", result: "a=1 k=1" },
     { name: "lets other add-ons change", source: "base/k=2 db/a=2", result: "a=1 k=2" },

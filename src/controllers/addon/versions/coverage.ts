@@ -259,7 +259,7 @@ export function declaredOf(decisions: Decisions, moves: Moves, objects: Objects)
     // If the rollback does not list its objects, keep the applied manifest (`ran`). Only that manifest still names the
     // object's former add-on, so replacing it would erase the evidence that the object has moved.
     const isListed = version.kind === "revision" && version.covers !== undefined;
-    return isListed || isInRevision ? afterMove(ran, each, moved) : ran;
+    return (isListed || isInRevision) && !staysPinned(ran, moved, isInRevision) ? afterMove(ran, each, moved) : ran;
   };
   const following = withoutRepeats(
     source.map((each) => [each, versionOf(each)]),
@@ -321,13 +321,21 @@ function withoutRepeats(
 }
 
 /**
+ * Whether an object stays under the name of its rolled-back add-on. Renaming or copying that add-on is no move. An object that
+ * has moved out and that the revision lacks must leave: the rollback would delete it as soon as its new file is missing.
+ */
+function staysPinned(ran: Declared, moved: Move | undefined, isInRevision: boolean): boolean {
+  return (
+    addonOf(ran.manifest) === moved?.addon && (isInRevision || moved.isRenamed === true || moved.isMerged === true)
+  );
+}
+
+/**
  * Returns an object that keeps its applied content (`ran`), as a part of the add-on that has `declared` it now. Under its
- * former add-on, it would count as a version of that add-on even after the rest was removed. Renaming a rolled-back add-on
- * is no move: its objects stay under the former name.
+ * former add-on, it would count as a version of that add-on even after the rest was removed.
  */
 function afterMove(ran: Declared, declared: Declared, moved: Move | undefined): Declared {
   const [before, after] = [ran.manifest, declared.manifest];
-  if (addonOf(before) === moved?.addon) return ran;
   // Compare the contents too, because an object's digest changes if it moves into or out of a package.
   const isSame =
     before.digest === after.digest ||
