@@ -70,6 +70,19 @@ describe("FinishedJobs", () => {
     expect(jobs.isDone(desired(of), { id: "next" })).toBe(false);
   });
 
+  it.each([
+    ["an earlier run", 1, true],
+    ["the same run", 2, false],
+    ["a run of unknown age", undefined, false],
+  ])("counts a follower's run for the new release only if the leader missed it: stored is %s", (_, created, isDone) => {
+    const seen = { key: desired(of).key, digest: desired(of).digest, expires: 0, release: "old", created: 2 };
+    const jobs = new FinishedJobs(clock, [seen]);
+
+    jobs.remember([{ ...seen, created }]);
+
+    expect(jobs.isDone(desired(of), { id: "new" })).toBe(isDone);
+  });
+
   it("runs a changed manifest, whether it changed before or after the Job was removed", () => {
     const changed = desired(of, { digest: digest(2) });
     const jobs = new FinishedJobs(clock);

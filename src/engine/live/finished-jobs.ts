@@ -20,6 +20,8 @@ export interface FinishedJob {
   readonly expires: number;
   /** The id of the {@link ChartRelease} in which the Job was last seen. */
   readonly release?: string;
+  /** For a chart's Job, when this run was created, in seconds since the epoch. */
+  readonly created?: number | undefined;
   /** The name of the Job's package, if it has one. */
   readonly package?: string;
   /** How many runs of this manifest failed in a row. Absent if the Job succeeded. */
@@ -121,7 +123,7 @@ export class FinishedJobs {
   /** Records the live state of a desired object. */
   seen(desired: DesiredObject, live: LiveRecord, release?: ChartRelease): void {
     const { key, mode, digest, manifest } = desired;
-    const { applied, expires, hasFailed, hasSucceeded, uid } = live;
+    const { applied, expires, hasFailed, hasSucceeded, uid, created } = live;
     // For an EnsureExists Job, record the current manifest's digest, because such a Job is in sync even if it was created
     // from an older manifest.
     const of = mode === "Reconcile" ? applied : digest;
@@ -129,7 +131,13 @@ export class FinishedJobs {
     const failed = known?.digest === of && known?.failures !== undefined ? known : undefined;
     const isOfChart = of !== undefined && manifest.kind === "Job" && manifest.package?.isChart === true;
     const done = isOfChart
-      ? { key, digest: of, expires: 0, ...(release && { release: release.id, package: manifest.package?.name ?? "" }) }
+      ? {
+          key,
+          digest: of,
+          expires: 0,
+          created,
+          ...(release && { release: release.id, package: manifest.package?.name ?? "" }),
+        }
       : undefined;
     this.#running.delete(key);
     this.#others.delete(key);
@@ -190,8 +198,8 @@ export class FinishedJobs {
     if (job.release !== undefined && job.release === release?.id) return true;
     const isSame = job.digest === digest || (job.content !== undefined && job.content === contentOf(manifest));
     if (!isSame || job.failures !== undefined) return false;
-    // A record names no chart release if an earlier Keelson version or a lagging leader stored it. Assume the current chart
-    // release, so that the Job does not run again.
+    // A record names no chart release if an earlier Keelson version stored it, or if the run was seen with outdated files.
+    // Assume the current chart release, so that the Job does not run again.
     if (job.release === undefined && release !== undefined)
       this.#jobs.set(key, { ...job, release: release.id, package: manifest.package?.name ?? "" });
     return release === undefined || (job.release ?? release.id) === release.id;
@@ -204,9 +212,12 @@ export class FinishedJobs {
   remember(jobs: readonly FinishedJob[]): void {
     for (const job of jobs) {
       const own = this.#jobs.get(job.key);
-      // For a chart's Job, prefer the record that the previous leader stored. While this process was a follower, it may have
-      // had outdated chart manifests, so its own record may name the wrong chart installation or upgrade.
-      if (own === undefined || (own.digest === job.digest && (own.release ?? job.release) !== undefined))
+      // A follower may have had outdated chart manifests, so its record may name the wrong installation or upgrade. Prefer the
+      // previous leader's record, unless that leader stopped before it stored the last run.
+      if (own?.created !== undefined && own.created > (job.created ?? Infinity)) {
+        const { release: _, ...lastRun } = own;
+        this.#jobs.set(job.key, lastRun);
+      } else if (own === undefined || (own.digest === job.digest && own.release !== undefined))
         this.#jobs.set(job.key, job);
       else if (own.digest !== job.digest) this.#others.set(job.key, job);
     }
