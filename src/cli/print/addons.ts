@@ -82,7 +82,8 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
  * - "not installed" for any add-on, because another tool may have installed it.
  */
 function describeAbsence({ held, state, stage, pending }: AddonStatus): string {
-  if (held !== undefined && state === "broken") return "its objects stay in the cluster as they are";
+  if (held !== undefined && (state === "broken" || stage === "lagging"))
+    return "its objects stay in the cluster as they are";
   if (held !== undefined)
     return stage === "failed" || pending ? "" : "removed from the source, and still in the cluster";
   return stage === "failed" || stage === "waiting" || stage === "hooks" ? "Keelson has not applied it" : "";
