@@ -7,9 +7,10 @@ import type { Node } from "./world.ts";
 
 const CHECK = "Writer/interrupted";
 const COPY_GAP_MS = 8_000;
+const JOB_ENDS_MS = 8_000;
 const POLL_MS = 250;
 
-/** The add-on's files, with a Job that its TTL removes. */
+/** The add-on's files, with a Job that its TTL removes. A chart's upgrade runs its Job even if that is unchanged. */
 function filesOf(addon: ExtraAddon, version: number): Node["files"] {
   const job = `---
 apiVersion: batch/v1
@@ -17,7 +18,7 @@ kind: Job
 metadata:
   name: ${addon.id}-job
   namespace: apps
-  labels: {addonmanager.kubernetes.io/mode: Reconcile, version: v${version}}
+  labels: {addonmanager.kubernetes.io/mode: Reconcile, version: v${addon.kind === "chart" ? 1 : version}}
 spec:
   ttlSecondsAfterFinished: 0
   template: {spec: {restartPolicy: Never, containers: [{name: job, image: "job:long"}]}}
@@ -50,11 +51,19 @@ async function restartDuringCopy({ disturbed: world, machine }: Simulation, { id
   await machine.sleep(COPY_GAP_MS);
 }
 
-/** Lets a node that has missed the upgrade lead for a while. */
-async function failOver({ disturbed: world, machine }: Simulation, outdated: Node): Promise<void> {
+/** Lets a node that has missed the upgrade lead for a while. If it `isLate`, it starts now and leads after the Job's end. */
+async function failOver(simulation: Simulation, { id }: ExtraAddon, outdated: Node, isLate: boolean): Promise<void> {
+  const { disturbed: world, machine } = simulation;
   const { leader } = world;
+  if (isLate) {
+    await world.stop(outdated);
+    world.start(outdated);
+    await machine.sleep(JOB_ENDS_MS);
+  }
   await world.elect(outdated);
   await machine.sleep(LAG_ENDS_MS);
+  const { out } = await world.keelson(["status", id]);
+  simulation.require(!out.includes("removed from the source"), "Truth/status", `${id} is reported as removed`);
   world.start(leader);
   outdated.isDown = false;
 }
@@ -79,10 +88,12 @@ const interruptUpgrade: StepKind["play"] = async (simulation, _, { how = "", n =
   await addon.publish(filesOf(addon, 1));
   await simulation.settle(LAG_ENDS_MS);
   const before = (await addon.get("Deployment"))?.metadata;
-  follower.isDown = next === "outdated";
+  follower.isDown = next !== "copy";
   const jobs = await countJobs(simulation, addon, async () => {
     await killDuringUpgrade(simulation, addon, n);
-    await (next === "outdated" ? failOver(simulation, follower) : restartDuringCopy(simulation, addon));
+    await (follower.isDown
+      ? failOver(simulation, addon, follower, next === "late")
+      : restartDuringCopy(simulation, addon));
     world.deliver();
     await simulation.settle(LAG_ENDS_MS);
   });
@@ -100,7 +111,7 @@ export const INTERRUPTED_STEPS: Readonly<Record<string, StepKind>> = {
     law: "Writer",
     weight: 1,
     hasNumber: true,
-    variants: ["folder", "kustomize", "chart"].flatMap((kind) => [`${kind}/copy`, `${kind}/outdated`]),
+    variants: ["folder", "kustomize", "chart"].flatMap((kind) => [`${kind}/copy`, `${kind}/outdated`, `${kind}/late`]),
     play: interruptUpgrade,
   },
 };
