@@ -239,6 +239,7 @@ const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
   otherInputs: v.exactOptional(v.record(v.string(), v.string())),
   layout: v.exactOptional(v.string()),
   hasLeaving: v.exactOptional(v.literal(true)),
+  continuedEdits: v.exactOptional(v.record(v.string(), v.number())),
   errorDigests: v.exactOptional(v.record(v.string(), v.string())),
   awaited: v.exactOptional(v.record(v.string(), v.string())),
   isUnfinished: v.exactOptional(v.literal(true)),

@@ -65,7 +65,15 @@ export interface RevisionDraft extends StuckObjects {
   readonly layout?: Digest;
   readonly details?: Pick<
     RevisionSummary,
-    "renders" | "inputs" | "otherInputs" | "isUnfinished" | "awaited" | "errorDigests" | "limit" | "incomplete"
+    | "renders"
+    | "inputs"
+    | "otherInputs"
+    | "isUnfinished"
+    | "awaited"
+    | "errorDigests"
+    | "continuedEdits"
+    | "limit"
+    | "incomplete"
   >;
   /** The keys of the objects that were removed from the source, but are not pruned yet. Default: none. */
   readonly unpruned?: ReadonlySet<string>;

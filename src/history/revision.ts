@@ -89,6 +89,8 @@ export interface RevisionSummary extends RevisionCounts {
    * dependency.
    */
   readonly isUnfinished?: true;
+  /** For each add-on whose edits were less than `--prune-settle` apart: the last revision before those edits. */
+  readonly continuedEdits?: Readonly<Record<string, number>>;
   /** For each plain add-on whose files had errors: a digest of those errors. */
   readonly errorDigests?: Readonly<Record<string, string>>;
   /** For each add-on with objects that wait for a dependency: the digest of its version once they are applied. */

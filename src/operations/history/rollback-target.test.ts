@@ -91,3 +91,27 @@ it("keelson rollback ADDON undoes an upgrade that waited as a whole, although an
 
   expect(rollbackTarget(stored, { latest: 3, hasNewer: false, rejected: [] })).toBe(1);
 });
+
+it.each([
+  ["skips a mix of the old and new files", "11 21 22+", 1],
+  ["skips several of them", "111 211 221+ 222+", 1],
+  ["keeps a version from before the copy", "11 21 22+", 2, 2],
+  ["keeps separate edits apart", "11 21 22", 2],
+  ["keeps quick edits of one object apart", "11 21 31+", 2],
+])("after a slow copy, a rollback %s", (_, text, target, after = 1) => {
+  // Each digit is the version of one object. `+` marks an edit that continues the previous one.
+  const stored = historyOf(text).map((each, at) => {
+    const [word, [entry]] = [text.split(" ")[at]!, each.members.values()];
+    const members = new Map(
+      [...word.replace("+", "")].map((digest, n) => [`ConfigMap/db/${n}`, { ...entry!, digest }]),
+    );
+    return {
+      ...each,
+      members,
+      all: members,
+      summary: { ...each.summary, continuedEdits: word.endsWith("+") ? { db: after } : {} },
+    };
+  });
+
+  expect(rollbackTarget(stored, { latest: stored.length, hasNewer: false, rejected: [] })).toBe(target);
+});

@@ -27,16 +27,34 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
-  const isRejected = (version: AddonInRevision): boolean => rejected.some((each) => wasRejected(version, each));
+  const isUnusable = (version: AddonInRevision): boolean =>
+    rejected.some((each) => wasRejected(version, each)) || isUnfinishedCopy(stored, version);
   const undone = isNewerBlocked ? undefined : versions.at(-1)?.[1];
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
     // Skip versions that were rolled back automatically, except the version that is running now. A user may have
     // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
-    const isAllowed = (isRunning || !isRejected(version)) && !isPartOf(version, undone);
-    return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isRejected) && isAllowed;
+    const isAllowed = (isRunning || !isUnusable(version)) && !isPartOf(version, undone);
+    return canRestore(version.members) && isApplied(stored, at) && !isContinued(stored, at, isUnusable) && isAllowed;
   });
   return found?.[1].summary.revision;
+}
+
+/**
+ * Whether a version was stored while the next one was being copied: the edits continued at once, and changed no object a second
+ * time.
+ */
+function isUnfinishedCopy(stored: readonly AddonInRevision[], version: AddonInRevision): boolean {
+  const at = stored.indexOf(version);
+  const nextAt = stored.findIndex(({ change }, index) => index > at && change !== undefined);
+  const [before, next] = [stored[at - 1], stored[nextAt]];
+  const isInBurst = version.summary.revision > (next?.summary.continuedEdits?.[next.name] ?? Infinity);
+  return (
+    isInBurst &&
+    [...version.members].every(([key, { digest }]) =>
+      [before, next].some((each) => each?.all.get(key)?.digest === digest),
+    )
+  );
 }
 
 /** Whether a revision has only a part of the `newest` version, because the other objects waited for a dependency. */
@@ -55,11 +73,11 @@ function isPartOf({ summary, name, members, all }: AddonInRevision, newest: Addo
 function isContinued(
   stored: readonly AddonInRevision[],
   at: number,
-  isRejected: (version: AddonInRevision) => boolean,
+  isUnusable: (version: AddonInRevision) => boolean,
 ): boolean {
   const later = [...stored.entries()].filter(([index, { change }]) => index > at && change !== undefined);
   const returned = later.findIndex(
-    ([index, each]) => canRestore(each.members) && outcomeOf(stored, index) !== "abandoned" && !isRejected(each),
+    ([index, each]) => canRestore(each.members) && outcomeOf(stored, index) !== "abandoned" && !isUnusable(each),
   );
   // Take the version's digest from the last revision that contains it, not from the first (`stored[at]`). The two digests
   // differ if an object moved to another add-on in between, because such a move does not create a new version.

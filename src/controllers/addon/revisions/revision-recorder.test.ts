@@ -53,7 +53,7 @@ function fixture(...newest: readonly string[]) {
       plan: () => ({ steps: [] }) as never,
       addonOf: () => "b.yaml",
     },
-    evidence: { wasElsewhere: () => false, mounts: new Set(), invalidFiles: new Set() },
+    evidence: { wasElsewhere: () => false, mounts: new Set(), invalidFiles: new Set(), settlesAt: () => 0 },
     resolve: async () => set,
     retention: { prune: async () => {} },
     unrecorded: {

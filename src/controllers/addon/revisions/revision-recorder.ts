@@ -10,6 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
+import { EditBursts } from "./edit-bursts.ts";
 import { addonsLacking, leavingCopies, type Missing, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
 import { describeVersions } from "./revision-details.ts";
@@ -22,7 +23,7 @@ import type { UnrecordedVersions } from "./unrecorded-versions.ts";
 /** The dependencies of {@link RevisionRecorder}. */
 export interface RevisionRecorderPorts extends SourcePorts {
   readonly store: Pick<RevisionStore, "list" | "load" | "members" | "record">;
-  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "mounts" | "invalidFiles">;
+  readonly evidence: Pick<DirectoryEvidence, "wasElsewhere" | "mounts" | "invalidFiles" | "settlesAt">;
   readonly engine: Pick<Engine, "desired" | "isBusy" | "status" | "plan" | "object" | "addonOf">;
   readonly clock: Clock;
   /** The longest delay between retries. */
@@ -107,6 +108,7 @@ export class RevisionRecorder {
   /** The monotonic time since which the next revision has been waiting for a package to render. */
   #waitingSince: number | undefined;
   readonly #flushes: Limiter = new Limiter(1);
+  readonly #edits: EditBursts = new EditBursts();
 
   constructor(ports: RevisionRecorderPorts) {
     this.#ports = ports;
@@ -179,6 +181,7 @@ export class RevisionRecorder {
     // A new render is a new version even if its objects are the same, because its hooks may differ.
     const replaced = before === undefined ? [] : replacedRenders(before, next);
     const changed = new Set([...unrecorded.changedBy(desired), ...replaced]);
+    this.#edits.declaring(desired, { changed, before, next, newest: this.newest }, this.#ports.evidence.settlesAt());
     const isRequested =
       next.directory.filesSequence !== before?.directory.filesSequence || next.cause !== before?.cause;
     const hasWaited = this.#waitingSince !== undefined && isRequested;
@@ -362,8 +365,9 @@ export class RevisionRecorder {
   ): Promise<void> {
     const { store, clock, log, instance, limit, retention, journal, onRevision } = this.#ports;
     journal?.flush();
+    const edits = this.#edits.since(this.#settled?.desired, desired);
     const draft = {
-      ...describeVersions(desired, decided, { limit, ...(incomplete && { incomplete }) }),
+      ...describeVersions(desired, decided, { limit, ...edits, ...(incomplete && { incomplete }) }),
       ...digests,
       ...contents,
       now: clock.now(),
