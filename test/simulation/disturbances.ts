@@ -121,9 +121,10 @@ function isRevert({ sources, published, source, addons, disturbed }: Simulation)
   // An override of values is removed with its add-on. The files then match a revision from before the values moved there.
   const leaves = ({ id }: Addon) => source.addons[id]!.isRemoved && !sources.at(-2)?.addons[id]?.isRemoved;
   if (addons.some((each) => leaves(each) && disturbed.layoutOf(each).values === "overridden")) return true;
-  // A removal can also match a revision that was stored while the add-on's files were missing by accident.
+  // A removal or a typo can also match the directory from when the add-on's files were missing or empty by accident.
   const wasMissing = ({ id }: Addon) => [...disturbed.omitted].some((path) => path.startsWith(`addons/${id}`));
-  if (addons.some((each) => leaves(each) && wasMissing(each))) return true;
+  const breaks = ({ id }: Addon) => source.addons[id]!.hasTypo && !sources.at(-2)?.addons[id]?.hasTypo;
+  if (addons.some((each) => (leaves(each) || (breaks(each) && !isPackage(each))) && wasMissing(each))) return true;
   const earlier = [...sources.slice(0, -1), ...[...published].filter((each) => each !== source)];
   // A revision keeps the objects that a typo hides, so files with a typo can match a revision from before the typo. So can
   // files that lack an add-on, if the overrides are those of that revision.

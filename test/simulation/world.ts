@@ -51,7 +51,7 @@ export class World {
   readonly removedAs: Map<string, string> = new Map();
   /** The files of extra add-ons that exist in this cluster but not in the one it is compared with. The keys are arbitrary. */
   readonly neighbours: Map<string, Delivery["files"]> = new Map();
-  /** The paths that some delivery has left out, although the checkout had them. */
+  /** The paths that some delivery has left out or emptied, although the checkout had them. */
   readonly omitted: Set<string> = new Set();
   /** Daemons that exited without being stopped. */
   readonly crashes: string[] = [];
@@ -151,7 +151,8 @@ export class World {
 
   /** Copies the checkout, or other files, to every node that is up. */
   deliver(files: Node["files"] = this.checkout.files): void {
-    for (const path of Object.keys(this.checkout.files)) if (!(path in files)) this.omitted.add(path);
+    for (const path of Object.keys(this.checkout.files))
+      if (!(path in files) || (files[path] === "" && this.checkout.files[path] !== "")) this.omitted.add(path);
     for (const node of this.nodes) if (!node.isDown) this.copy(node, files);
   }
 
