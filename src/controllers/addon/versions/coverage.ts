@@ -28,21 +28,21 @@ export interface Objects extends Scopes {
    */
   readonly leaving?: readonly Declared[];
   /** See {@link isDroppedIn}. Default: false for every object. */
-  readonly isDropped?: (declared: Declared) => boolean;
+  readonly isDropped?: ReturnType<typeof isDroppedIn>;
 }
 
 /**
  * Returns a test for objects that a package's last render has, but its files no longer name. That can last, because a pinned
  * package is not rendered. Namespaces and CRDs never count: packages often share them, and have them without naming them, for
- * example in a packed subchart.
+ * example in a packed subchart. If the files are invalid, the test returns `wasDropped`.
  */
-export function isDroppedIn(packages: readonly PackageView[]): (declared: Declared) => boolean {
-  return (declared) => {
+export function isDroppedIn(packages: readonly PackageView[]): (declared: Declared, wasDropped?: boolean) => boolean {
+  return (declared, wasDropped = false) => {
     const { manifest } = declared;
     if (manifest.kind === "Namespace" || isCrd(declared)) return false;
     const view = packages.find(({ name }) => name === manifest.package?.name);
-    if (view?.keys?.files === undefined || view.rendered === view.input) return false;
-    return view.mayDeclare?.(refOfManifest(manifest)) === false;
+    if (view === undefined || view.rendered === view.input) return false;
+    return view.keys?.files === undefined ? wasDropped : view.mayDeclare?.(refOfManifest(manifest)) === false;
   };
 }
 
@@ -111,8 +111,10 @@ function addMoves(
   };
   // An object that the add-on still declares has not moved, even if another add-on declares it too.
   const isStillOwn = (each: Declared): boolean => {
-    const copy = declared.get(keysOf(each, objects)[0]);
-    return copy !== undefined && (isOwn(each) || listed === undefined || objects.isDropped?.(copy) !== true);
+    const [copy, ran] = [declared, running].map((all) => all.get(keysOf(each, objects)[0]));
+    // A shared object runs under the other add-on's name. One that has moved out follows the rollback.
+    const hadMoved = ran === undefined || isOwn(ran);
+    return copy !== undefined && (isOwn(each) || listed === undefined || objects.isDropped?.(copy, hadMoved) !== true);
   };
   // Find the objects that the rollback applies to and that have moved out of the add-on.
   const left = objects.source.filter((each) => isCovered(each) && !isStillOwn(each));
