@@ -23,6 +23,11 @@ export interface ChangesState {
    * not remove them again.
    */
   readonly copies?: readonly string[];
+  /**
+   * The keys in `removed` that a rollback or a dependency keeps out of the desired set, and that no error hides. The next
+   * process therefore need not assume that its first change has fixed an error and moved them.
+   */
+  readonly withheld?: readonly string[];
   /** The errors in the source that came with an edit of an unapplied package, each with the ids of those changes. */
   readonly errors?: readonly (readonly [key: string, changes: readonly number[]])[];
 }

@@ -129,11 +129,10 @@ export class PruneMemory {
     const { changes, objects } = this.#situation;
     if (reportsErrors(objects.desired)) changes.takeErrors(new Set(this.#errors));
     this.#isFirstChange = true;
-    this.#undoubted = new Set();
     this.#suspended = [];
     this.#notConfirmed = passedOver;
     this.#situation.inventory.merge(missing);
-    changes.includeHidden();
+    changes.includeHidden([], this.#undoubted);
     this.#situation.inventory.requireConfirmation(passedOver);
   }
 
@@ -163,6 +162,7 @@ export class PruneMemory {
     );
     const changes = source && this.#situation.changes.state(removed, stored, isOpen);
     const copies = this.#situation.changes.restored.filter((key) => this.#isCopy(key)).sort();
+    const withheld = withheldIn(removals).filter((key) => !this.#isDoubted(key));
     const unconfirmed = unconfirmedIn(removals);
     this.#notConfirmed = this.#lastingHolds(unconfirmed, isOpen);
     // The previous Keelson release does not know `needsConfirmation`, and would delete these objects without this list.
@@ -172,7 +172,9 @@ export class PruneMemory {
       missing,
       ...this.confirmations.state((uid) => !isComplete || uids.has(uid)),
       ...(passedOver.length > 0 && { passedOver }),
-      ...(changes && { changes: { ...changes, ...(copies.length > 0 && { copies }) } }),
+      ...(changes && {
+        changes: { ...changes, ...(copies.length > 0 && { copies }), ...(withheld.length > 0 && { withheld }) },
+      }),
     };
   }
 
@@ -219,6 +221,7 @@ export class PruneMemory {
     const { changes, objects } = this.#situation;
     const missing = state?.missing.missing.map(({ key }) => key) ?? [];
     this.#wereMissing = new Set([...missing, ...(state?.changes?.copies ?? [])]);
+    this.#undoubted = new Set(state?.changes?.withheld);
     changes.takeOver(state?.changes, (key) => this.#wereMissing.has(key) || objects.desired.objects.has(key));
   }
 
@@ -284,6 +287,11 @@ function revisionCauseOf({ objects, policies }: DesiredSet, key: string): "rollb
   const { isReviewed, keepsData } = policies.of(addonOf(manifest));
   if (isReviewed === true || keepsData === true) return "rollback";
   return policies.isSuspended === true ? "lag" : undefined;
+}
+
+/** The sorted keys of the objects that a rollback or a dependency keeps out of the desired set. */
+function withheldIn(removals: readonly Removal[]): readonly string[] {
+  return removals.flatMap((each) => (each.kind === "kept" && each.filter === "delayed" ? each.live.key : [])).sort();
 }
 
 /** The objects that the rule `not-confirmed` holds. */

@@ -219,6 +219,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
         ),
       ),
       copies: v.exactOptional(TEXTS),
+      withheld: v.exactOptional(TEXTS),
       errors: v.exactOptional(v.array(v.tuple([v.string(), v.array(INTEGER)]))),
     }),
   ),
