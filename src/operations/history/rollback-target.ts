@@ -31,7 +31,7 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
     rejected.some((each) => wasRejected(version, each)) || isUnfinishedCopy(stored, version);
   const undone = isNewerBlocked ? undefined : versions.at(-1)?.[1];
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
-    // Skip versions that were rolled back automatically, except the version that is running now. A user may have
+    // Skip rejected versions and unfinished copies, except the version that is running now. A user may have
     // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = (isRunning || !isUnusable(version)) && !isPartOf(version, undone);
