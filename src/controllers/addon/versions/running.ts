@@ -59,9 +59,10 @@ export class RunningObjects {
    * - The object's package has no active render, for example while its record is verified after a restore from a backup.
    *
    * A rejected version that has returned is in `declared` until its pin is stored, but is never applied. Its add-on
-   * therefore keeps the objects that ran before.
+   * therefore keeps the objects that ran before. See also {@link addedByFixes}.
    */
-  update(declared: readonly Declared[], objects: Objects, { directory, decisions }: Decided): void {
+  update(declared: readonly Declared[], objects: Objects, decided: Decided): void {
+    const { directory, decisions } = decided;
     const unknown = new Set(directory.packages.flatMap(({ name, rendered }) => (rendered === undefined ? name : [])));
     const isLagging = decisions.of().stage === "lagging";
     const isIgnored = isLagging || isEmptySource(directory.addons.input);
@@ -70,9 +71,10 @@ export class RunningObjects {
     const inSource = new Set(isIgnored ? objects.source.map((each) => keysOf(each, objects)[0]) : []);
     const mayBeHidden = (each: Declared): boolean => isIgnored && !inSource.has(keysOf(each, objects)[0]);
     const copies = new Set(isLagging ? declared.filter(isLeavingCopy) : []);
-    const isApplied = (each: Declared): boolean => !isRefused(each) && !copies.has(each);
+    const added = addedByFixes(declared, objects, decided);
+    const isApplied = (each: Declared): boolean => !isRefused(each) && !copies.has(each) && !added.has(each);
     this.#set(
-      isLagging || decisions.some(isAwaitingPin) ? declared.filter(isApplied) : declared,
+      isLagging || added.size > 0 || decisions.some(isAwaitingPin) ? declared.filter(isApplied) : declared,
       objects.running.filter((each) => mayBeHidden(each) || unknown.has(addonOf(each.manifest)) || isRefused(each)),
       decisions.some(({ version }) => version.kind === "revision")
         ? [...leavingAfter(declared, objects), ...copies]
@@ -93,6 +95,22 @@ export class RunningObjects {
  */
 function isLeavingCopy(each: Declared): boolean {
   return "isLeaving" in each && each.restored === undefined;
+}
+
+/**
+ * The new objects of the fixes whose automatic pins are about to be removed. If these counted as running while a pin exists, they
+ * would seem to have moved in from another add-on, and a move ends no pin.
+ */
+function addedByFixes(
+  declared: readonly Declared[],
+  objects: Objects,
+  { decisions, moves }: Decided,
+): ReadonlySet<Declared> {
+  if (!decisions.some(({ action }) => action === "unpin")) return new Set();
+  const ran = lastApplied(objects);
+  const isFix = (each: Declared): boolean =>
+    decisions.of(moves?.get(each)?.addon ?? addonOf(each.manifest)).action === "unpin";
+  return new Set(declared.filter((each) => isFix(each) && !ran.has(keysOf(each, objects)[0])));
 }
 
 /** See `Objects.leaving`. */
