@@ -91,4 +91,4 @@ export { failuresName, overridesName, renderName, SECRETS } from "./revision-sec
 export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
-export { lastAppliedRender, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";
+export { lastAppliedRender, pendingAddons, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

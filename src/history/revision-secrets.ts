@@ -246,6 +246,7 @@ const SUMMARY: v.GenericSchema<RevisionSummary> = v.object({
   continues: v.exactOptional(v.literal(true)),
   limit: v.exactOptional(COUNT),
   unapplied: v.exactOptional(v.array(v.string())),
+  stuckWorkloads: v.exactOptional(v.array(v.string())),
   artifact: v.exactOptional(
     v.object({ digest: v.string(), revision: v.optional(v.string()), source: v.optional(v.string()) }),
   ),

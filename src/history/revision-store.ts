@@ -35,7 +35,7 @@ import {
 } from "./revision-secrets.ts";
 import type { SecretStoreOptions } from "./secret-store.ts";
 import { SecretStore } from "./secret-store.ts";
-import { type StuckObjects, unappliedAddons, waitingAddons } from "./unapplied-addons.ts";
+import { pendingAddons, pendingFields, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";
 
 /** The options that locate the stored revisions of an add-on set. */
 export type RevisionStoreOptions = SecretStoreOptions;
@@ -163,7 +163,7 @@ export class RevisionStore {
       if (
         isSame &&
         hasSameInputs(draft, last) &&
-        (last.unapplied ?? []).every((addon) => waiting.has(addon)) &&
+        pendingAddons(last).every((addon) => waiting.has(addon)) &&
         (layout === undefined || (last.layout ?? (await this.#layoutOf(last.revision, signal))) === layout) &&
         !(await this.#hasReturned(draft, last, signal))
       )
@@ -224,9 +224,8 @@ export class RevisionStore {
     const difference = compareSets(before.entries, index.entries);
     const { digest, now, instance, failed, rollbackTo, source, charts, artifact, journal, unserved = [] } = draft;
     const { failedAddons = [], details, isRequested, layout } = draft;
-    const renamed = own?.unapplied && renamedAddons(before.entries, index.entries);
+    const renamed = (own?.unapplied ?? own?.stuckWorkloads) && renamedAddons(before.entries, index.entries);
     const [{ unpruned }, inputs] = [draft, draft.details?.inputs];
-    const unapplied = unappliedAddons(draft, { difference, index, before: own, renamed, unpruned, inputs });
     const isSameChange = own !== undefined && isRequested !== true && hasSameSource(draft, own);
     const continues = isSameChange && (own.isUnfinished === true || own.digest === digest);
     const leaving = leavingIn(before.entries, index.entries, unpruned);
@@ -249,7 +248,7 @@ export class RevisionStore {
       ...(source === undefined ? {} : { source }),
       ...(charts === undefined ? {} : { charts }),
       ...details,
-      ...(unapplied.length > 0 && { unapplied }),
+      ...pendingFields(draft, { difference, index, before: own, renamed, unpruned, inputs }),
       ...(layout === undefined ? {} : { layout }),
       ...(leaving.size > 0 && { hasLeaving: true }),
       ...(continues && { continues }),

@@ -104,6 +104,11 @@ export interface RevisionSummary extends RevisionCounts {
    * all changes to its workloads. Another revision is stored once the new version is applied.
    */
   readonly unapplied?: readonly string[];
+  /**
+   * The add-ons that were `unapplied` because of their workloads, and of which only other objects have been applied since.
+   * Those workloads are still rejected or paused.
+   */
+  readonly stuckWorkloads?: readonly string[];
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */
   readonly artifact?: Artifact;
   /**

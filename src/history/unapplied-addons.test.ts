@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { unappliedAddons } from "./unapplied-addons.ts";
+import { pendingFields } from "./unapplied-addons.ts";
 
 const entries = new Map(["Deployment/a", "Deployment/b", "ConfigMap/a"].map((key) => [key, { file: "db.yaml" }]));
 
@@ -28,7 +28,7 @@ it.each([
   { what: "its retry is queued", changed: [], stuck: [], unfinished: ["db.yaml"], was: true, expected: true },
   { what: "nothing is stuck any more", changed: [], stuck: [], was: true, expected: false },
 ])("an add-on is unapplied if $what: $expected", ({ changed, stuck, unfinished = [], was, expected }) => {
-  const unapplied = unappliedAddons(
+  const { unapplied = [] } = pendingFields(
     {
       stuck: new Map(stuck.map((key) => [key, "db.yaml"])),
       unfinished,
@@ -38,4 +38,19 @@ it.each([
   );
 
   expect(unapplied).toEqual(expected ? ["db.yaml"] : []);
+});
+
+it.each([
+  ["only a ConfigMap is applied", "unapplied", ["ConfigMap/a"], ["Deployment/a"], { stuckWorkloads: ["db.yaml"] }],
+  ["another add-on changes", "stuckWorkloads", [], ["Deployment/a"], { stuckWorkloads: ["db.yaml"] }],
+  ["its next manifest is stuck too", "stuckWorkloads", ["Deployment/a"], ["Deployment/a"], { unapplied: ["db.yaml"] }],
+  ["another workload is upgraded", "stuckWorkloads", ["Deployment/b"], ["Deployment/a"], {}],
+  ["it is applied at last", "stuckWorkloads", [], [], {}],
+])("follows a stuck workload if %s", (_, field, changed, stuck, expected) => {
+  const fields = pendingFields(
+    { stuck: new Map(stuck.map((key) => [key, "db.yaml"])), isWorkload: (key) => key.startsWith("Deployment/") },
+    { difference: { added: [], changed }, index: { entries }, before: { [field]: ["db.yaml"] } } as never,
+  );
+
+  expect(fields).toEqual(expected);
 });

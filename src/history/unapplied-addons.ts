@@ -38,6 +38,16 @@ export function waitingAddons({ stuck = new Map(), unfinished = [], delayed = []
   return new Set([...stuck.values(), ...unfinished, ...delayed]);
 }
 
+/** The fields of a new revision that name its {@link pendingAddons}. */
+export function pendingFields(
+  objects: StuckObjects,
+  comparison: Comparison,
+): Pick<RevisionSummary, "unapplied" | "stuckWorkloads"> {
+  const unapplied = unappliedAddons(objects, comparison);
+  const stuckWorkloads = withStuckWorkloads(objects, comparison, unapplied);
+  return { ...(unapplied.length > 0 && { unapplied }), ...(stuckWorkloads.length > 0 && { stuckWorkloads }) };
+}
+
 /**
  * The add-ons whose new version is not running. An object is "stuck" if it is paused or has failed. An add-on is included in
  * any of these cases:
@@ -48,7 +58,7 @@ export function waitingAddons({ stuck = new Map(), unfinished = [], delayed = []
  * - This is the first revision, and one of its objects is paused. The first two cases can miss such an add-on, because a
  *   first revision counts every object as changed, even objects that were already in the cluster.
  */
-export function unappliedAddons(
+function unappliedAddons(
   objects: StuckObjects,
   { difference, index, before, renamed, unpruned, inputs = {} }: Comparison,
 ): readonly string[] {
@@ -83,7 +93,32 @@ export function unappliedAddons(
   return [...addons].sort().slice(0, MAX_UNAPPLIED);
 }
 
+/** Computes `RevisionSummary.stuckWorkloads`. `unapplied` is the result of {@link unappliedAddons}. */
+function withStuckWorkloads(
+  objects: StuckObjects,
+  { difference, index, before, renamed, unpruned }: Comparison,
+  unapplied: readonly string[],
+): readonly string[] {
+  const [{ stuck = new Map<string, string>(), isWorkload = () => false }, waiting] = [objects, waitingAddons(objects)];
+  if (waiting.size === 0) return [];
+  const namesOf = (all: readonly string[] = []): string[] => all.map((addon) => renamed?.get(addon) ?? addon);
+  const affected = new Set([...stuck].flatMap(([key, addon]) => (isWorkload(key) ? addon : [])));
+  const upgraded = [...difference.added, ...difference.changed]
+    .filter((key) => isWorkload(key) && !stuck.has(key) && unpruned?.has(key) !== true)
+    .flatMap((key) => index.entries.get(key) ?? [])
+    .map(addonOfEntry);
+  return [...namesOf(before?.unapplied).filter((addon) => affected.has(addon)), ...namesOf(before?.stuckWorkloads)]
+    .filter((addon) => waiting.has(addon) && !unapplied.includes(addon) && !upgraded.includes(addon))
+    .sort()
+    .slice(0, MAX_UNAPPLIED - unapplied.length);
+}
+
+/** The add-ons whose workloads still have an earlier version. Once one of them stops waiting, a further revision records that. */
+export function pendingAddons(summary: RevisionSummary | undefined): readonly string[] {
+  return [...(summary?.unapplied ?? []), ...(summary?.stuckWorkloads ?? [])];
+}
+
 /** The last of these revisions in which a render of the chart was applied. `revisions` is sorted oldest first. */
 export function lastAppliedRender(revisions: readonly RevisionSummary[], chart: string): RevisionSummary | undefined {
-  return revisions.findLast(({ renders, unapplied }) => renders?.[chart] !== undefined && !unapplied?.includes(chart));
+  return revisions.findLast((each) => each.renders?.[chart] !== undefined && !pendingAddons(each).includes(chart));
 }

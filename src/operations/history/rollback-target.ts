@@ -2,6 +2,7 @@
 
 import type { Rejections } from "../../controllers/addon/index.ts";
 import { fillsHistory } from "../../history/index.ts";
+import { isLongRunning, parseRefKey } from "../../object/index.ts";
 import { outcomeOf } from "./addon-history.ts";
 import type { AddonInRevision } from "./addon-lineage.ts";
 import { hasRun, storedVersionOf, versionOfEntries, wasRejected } from "./stored-version.ts";
@@ -27,11 +28,14 @@ export function rollbackTarget(stored: readonly AddonInRevision[], facts: Target
   const versions = [...stored.entries()].filter(
     ([, { change, summary }]) => change !== undefined && summary.revision <= latest,
   );
+  const newest = versions.at(-1)?.[1];
+  const undone = isNewerBlocked ? undefined : newest;
   const isUnusable = (version: AddonInRevision): boolean =>
-    rejected.some((each) => wasRejected(version, each)) || isUnfinishedCopy(stored, version);
-  const undone = isNewerBlocked ? undefined : versions.at(-1)?.[1];
+    rejected.some((each) => wasRejected(version, each)) ||
+    isUnfinishedCopy(stored, version) ||
+    restoresStuckWorkloads(stored, version, newest);
   const found = (hasNewer ? versions : versions.slice(0, -1)).findLast(([at, version]) => {
-    // Skip rejected versions and unfinished copies, except the version that is running now. A user may have
+    // Skip unusable versions, except the version that is running now. A user may have
     // deliberately restored that version with `keelson resume`.
     const isRunning = hasNewer && at === versions.at(-1)?.[0];
     const isAllowed = (isRunning || !isUnusable(version)) && !isPartOf(version, undone);
@@ -54,6 +58,23 @@ function isUnfinishedCopy(stored: readonly AddonInRevision[], version: AddonInRe
     [...version.members].every(([key, { digest }]) =>
       [before, next].some((each) => each?.all.get(key)?.digest === digest),
     )
+  );
+}
+
+/**
+ * Whether a rollback from `newest` would change workloads, although those of this version never ran. If the workloads are the
+ * same, the rollback only undoes an edit of other objects.
+ */
+function restoresStuckWorkloads(
+  stored: readonly AddonInRevision[],
+  version: AddonInRevision,
+  newest: AddonInRevision | undefined,
+): boolean {
+  const at = stored.indexOf(version);
+  const last = stored[stored.findIndex(({ change }, index) => index > at && change !== undefined) - 1];
+  if (last?.summary.stuckWorkloads?.includes(last.name) !== true) return false;
+  return [...last.members].some(
+    ([key, { digest }]) => isLongRunning(parseRefKey(key)) && newest?.all.get(key)?.digest !== digest,
   );
 }
 

@@ -5,6 +5,7 @@ import {
   addonOfEntry,
   lastAppliedRender,
   type PackageRecord,
+  pendingAddons,
   type Render,
   type Revision,
   type RevisionStore,
@@ -308,7 +309,7 @@ export async function recordedDigests(
       all.filter(({ renders }) => of.some(({ id }) => id !== undefined && renders?.[name] === id));
     const ofLater = new Set(await digestsOfAll(having(later)));
     // The revision of an unapplied render can have the earlier objects in place of those that wait.
-    const ofApplied = new Set(await digestsOfAll(having(later).filter(({ unapplied }) => !unapplied?.includes(name))));
+    const ofApplied = new Set(await digestsOfAll(having(later).filter((each) => !pendingAddons(each).includes(name))));
     // A revision of an earlier Keelson release names no render. It has this one if the next revision has its successor.
     const [replacing] = having(later.slice(0, 1));
     const unnamed = all.filter(({ revision, renders }) => revision + 1 === replacing?.revision && !renders?.[name]);

@@ -2,7 +2,7 @@ import { type Clock, Limiter, withTimeout } from "../../../async/index.ts";
 import type { DesiredSet, Engine, Waiting } from "../../../engine/index.ts";
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Journal, RevisionDraft, RevisionObject, RevisionStore, RevisionSummary } from "../../../history/index.ts";
-import { layoutDigest, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
+import { layoutDigest, pendingAddons, setDigest, waitingAddons, whyIncomplete } from "../../../history/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import type { Digest } from "../../../object/index.ts";
@@ -209,12 +209,12 @@ export class RevisionRecorder {
 
   /** True if no further revision is needed until the desired set changes. */
   get #isFinal(): boolean {
-    return this.#settled?.hidden === "" && this.#newest?.unapplied === undefined;
+    return this.#settled?.hidden === "" && pendingAddons(this.#newest).length === 0;
   }
 
   /** Whether an add-on that the newest revision lists as unapplied has been applied since. */
   #hasBeenApplied(stuck?: Contents["stuck"]): boolean {
-    const { unapplied = [] } = this.#newest ?? {};
+    const unapplied = pendingAddons(this.#newest);
     if (unapplied.length === 0) return false;
     const waiting = waitingAddons(stuck ?? stuckObjectsOf(this.#ports.engine, this.#hiddenObjects));
     return unapplied.some((addon) => !waiting.has(addon));
