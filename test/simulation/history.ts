@@ -40,6 +40,8 @@ export interface History {
 export interface Choice {
   readonly weight: number;
   readonly variants?: readonly string[] | undefined;
+  /** Generates {@link Step.how}, if there are too many variants to list. */
+  readonly draw?: (random: Random) => string;
   readonly hasNumber?: boolean;
   readonly changesSource?: boolean;
   /**
@@ -112,9 +114,14 @@ export function evenly(steps: readonly (readonly [name: string, Choice])[]): Rec
   return Object.fromEntries(steps.map(([name, choice]) => [name, { ...choice, weight: weightOf(name) }]));
 }
 
-/** One history of a single step for each combination of a step's arguments. Random histories reach few of them if there are hundreds. */
-export function sweep(seed: number, name: string, { variants, hasNumber, fits }: Choice): History[] {
+/**
+ * One history of a single step for each combination of a step's arguments. Random histories reach few of them if there are
+ * hundreds. A step that generates its variants gets `count` of them.
+ */
+export function sweep(seed: number, name: string, choice: Choice, count: number): History[] {
   const random = new Random(seed);
+  const { draw, hasNumber, fits } = choice;
+  const variants = draw ? Array.from({ length: count }, () => draw(random)) : choice.variants;
   const drawn = Array.from({ length: 200 }, () => random.pick(KINDS)).map((kind) => ({
     id: "db",
     kind,
@@ -140,7 +147,7 @@ export function sweep(seed: number, name: string, { variants, hasNumber, fits }:
 /** One step of this kind with random arguments, or none if the variant that was drawn does not apply to the add-on. */
 export function drawStep(random: Random, name: string, choice: Choice, addon: Addon): Step[] {
   const { variants, hasNumber, changesSource, fits } = choice;
-  const how = variants && random.pick(variants);
+  const how = choice.draw?.(random) ?? (variants && random.pick(variants));
   if (fits?.(addon, how ?? "") === false) return [];
   return [
     {

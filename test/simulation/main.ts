@@ -51,7 +51,8 @@ function chooseHistories(): History[] {
 }
 
 function drawHistories(): History[] {
-  if (values.sweep !== undefined) return sweep(Number(values.seed), values.sweep, stepNamed(values.sweep));
+  if (values.sweep !== undefined)
+    return sweep(Number(values.seed), values.sweep, stepNamed(values.sweep), Number(values.count));
   return values.seed
     .split(",")
     .flatMap((first) => Array.from({ length: Number(values.count) }, (_, at) => Number(first) + at))

@@ -22,6 +22,7 @@ import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
 import { ROUND_TRIPS } from "./round-trips.ts";
 import { Simulation, type SimulationOptions, type StepKind, Violation } from "./simulation.ts";
+import { SINGLE_EDIT_STEPS } from "./single-edits.ts";
 import { SLOW_COPY_STEPS } from "./slow-copies.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
 import { STALLED_STEPS } from "./stalled-upgrades.ts";
@@ -53,6 +54,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...NEW_LEADER_STEPS,
   ...INTERRUPTED_STEPS,
   ...SLOW_COPY_STEPS,
+  ...SINGLE_EDIT_STEPS,
 };
 
 /** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */
