@@ -100,7 +100,7 @@ export function isNewVersion(change: AddonChange | undefined): change is AddonCh
 }
 
 /** A revision, and how it differs from the previous one. */
-export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied"> {
+export interface RevisionChanges extends Pick<RevisionSummary, "revision" | "unapplied" | "stuckWorkloads"> {
   readonly changes: AddonChanges;
   /**
    * For each changed add-on, a digest of its objects in this revision. There is no entry for a removed add-on. There is also
@@ -155,8 +155,8 @@ export function revisionsOfVersions(
   /** For each add-on: its latest version, if that has not been applied yet. */
   const waiting = new Map<string, AddonVersion>();
   const listOf = versionLists(versions);
-  for (const { revision, unapplied = [], changes, contents, pruned } of history) {
-    notePrunes(versions, { revision, changes, pruned });
+  for (const { changes, contents, pruned, ...summary } of history) {
+    notePrunes(versions, { revision: summary.revision, changes, pruned });
     for (const [addon, change] of changes) {
       const own = listOf(addon, change.formerName);
       const pending = waiting.get(change.formerName ?? "");
@@ -166,11 +166,21 @@ export function revisionsOfVersions(
       own.push(version);
       waiting.set(addon, version);
     }
-    for (const [addon, version] of waiting)
-      if (!unapplied.includes(addon) && waiting.delete(addon)) version.since = revision;
+    noteApplied(waiting, summary);
   }
   const changed = [...addons].map((addon) => versions.get(addon) ?? []).filter(({ length }) => length > 1);
   return new Set(changed.flatMap(lastThatRan));
+}
+
+/** Sets `since` for the `waiting` versions that this revision has applied. If their workloads follow later, that revision counts. */
+function noteApplied(
+  waiting: Map<string, AddonVersion>,
+  { revision, unapplied = [], stuckWorkloads = [] }: Pick<RevisionChanges, "revision" | "unapplied" | "stuckWorkloads">,
+): void {
+  for (const [addon, version] of waiting) {
+    if (stuckWorkloads.includes(addon)) version.since ??= revision;
+    else if (!unapplied.includes(addon) && waiting.delete(addon)) version.since = revision;
+  }
 }
 
 /**

@@ -1,7 +1,7 @@
 // A simulation step that edits one object at a time. Most other steps change all objects of an add-on together.
 import type { Random } from "../random.ts";
 import { ExtraAddon, mapFiles } from "./extra-addon.ts";
-import { type Delivery, STAMP, tinyAddon } from "./files.ts";
+import { type Delivery, NAMESPACE, STAMP, tinyAddon } from "./files.ts";
 import { LAG_ENDS_MS, lag } from "./outdated-nodes.ts";
 import { isIdle } from "./round-trips.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
@@ -131,6 +131,15 @@ class Editor {
     this.#isPaused = true;
   }
 
+  /** Edits the main Deployment and then the ConfigMap, while only that Deployment is paused. The two edits are one version. */
+  async delay(): Promise<void> {
+    if (this.#isPinned || this.#isPaused || this.#files.main?.flaw !== undefined) return;
+    const target = `deploy/${NAMESPACE}/${this.addon.id}`;
+    await this.addon.run("pause", target);
+    for (const name of ["main", "config"] as const) await this.change("edit", name, 0);
+    await this.addon.run("unpause", target);
+  }
+
   /** Reverts the files to the version that runs. */
   async undo(): Promise<void> {
     await this.write(this.#ran.at(-1)!.version);
@@ -192,6 +201,7 @@ const ACTIONS: Readonly<Record<string, (editor: Editor, simulation: Simulation) 
   rollback: (editor) => editor.rollback(),
   release: (editor) => editor.release(),
   pause: (editor) => editor.pause(),
+  delay: (editor) => editor.delay(),
   undo: (editor) => editor.undo(),
   neighbour: (_, simulation) => editNeighbour(simulation),
   restart: (_, simulation) => simulation.disturbed.withoutDaemons(async () => {}).then(() => simulation.settle()),
