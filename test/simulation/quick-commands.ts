@@ -1,4 +1,4 @@
-// A simulation step in which commands follow each other at once, as in a script. Each may read an outdated status.
+// Simulation steps in which commands follow each other or a restart at once, as in a script.
 import { ExtraAddon } from "./extra-addon.ts";
 import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle } from "./round-trips.ts";
@@ -42,6 +42,24 @@ const runQuickly: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) 
   await simulation.settle(LAG_ENDS_MS);
 };
 
+/** Pauses and unpauses an add-on at several moments of a leader's start. The leader must not miss any of these commands. */
+const commandDuringStart: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => {
+  const { disturbed: world, machine } = simulation;
+  if (!isIdle(simulation) || world.isNodeDown) return;
+  const addon = new ExtraAddon(simulation, CHECK, how);
+  await addon.publish(addon.filesOf());
+  for (let round = 0; round < 6; round += 1) {
+    const verb = round % 2 === 0 ? "pause" : "unpause";
+    await world.withoutDaemons(async () => {});
+    await machine.sleep(30 * round + 5 * n);
+    await addon.run(verb, addon.id);
+    const isPaused = JSON.stringify((await world.status())?.pauses ?? []).includes(addon.id);
+    simulation.require(isPaused === (verb === "pause"), CHECK, `the leader has missed keelson ${verb}`);
+  }
+  await addon.remove();
+  await simulation.settle(LAG_ENDS_MS);
+};
+
 export const QUICK_COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   "quick-commands": {
     weight: 1,
@@ -50,5 +68,12 @@ export const QUICK_COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
       Object.keys(SEQUENCES).map((name) => `${kind}-${name}`),
     ),
     play: runQuickly,
+  },
+  "command-during-start": {
+    law: "Writer",
+    weight: 1,
+    hasNumber: true,
+    variants: ["folder", "chart"],
+    play: commandDuringStart,
   },
 };

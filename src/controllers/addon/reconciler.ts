@@ -309,7 +309,7 @@ export class AddonController {
     rollback.restore(state?.healthy);
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
-    await loop.restore(stored, parseControl(await this.#read(this.#names.controlConfigMap, signal)));
+    await this.#restore(loop, stored, signal);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);
     await lag.check();
@@ -320,6 +320,20 @@ export class AddonController {
     if (state !== undefined) engine.remember(state);
     await read("the objects that have dependencies", () => dependencies.lead(state?.dependencies));
     await loop.begin(term);
+  }
+
+  /**
+   * Restores the loop's state with the current control ConfigMap. If the watch reports a command meanwhile, the content that
+   * was read before would undo that command, so the ConfigMap is read again.
+   */
+  async #restore(loop: AddonLoop, stored: OwnConfigMap | undefined, signal: AbortSignal): Promise<void> {
+    const { controlConfigMap } = this.#names;
+    let watched = this.#control;
+    await loop.restore(stored, parseControl(await this.#read(controlConfigMap, signal)));
+    while (watched !== this.#control) {
+      watched = this.#control;
+      await loop.onControl(parseControl(await this.#read(controlConfigMap, signal)));
+    }
   }
 
   /** Reconciles until the term ends. */
