@@ -25,7 +25,7 @@ const NO_REVISION = 0;
 interface Loss {
   readonly newest: RevisionSummary | undefined;
   isStatusLost: boolean;
-  /** The deleted control ConfigMap. */
+  /** The entries of the deleted control ConfigMap that are not stored again yet. */
   control?: OwnConfigMap | undefined;
   /** True while the stored pins refer to {@link NO_REVISION}, and still need a real revision number. */
   awaitsRevision?: boolean;
@@ -93,8 +93,24 @@ export class LostState {
       ));
     if (!isGone && this.#loss?.isStatusLost !== true) return false;
     this.onDeleted("status");
-    if (this.#loss !== undefined) this.#loss.control = control;
+    if (this.#loss !== undefined) this.#loss.control = this.withLostEntries(control);
     return true;
+  }
+
+  /**
+   * Adds the entries that still have to be restored. A command can create the control ConfigMap before the leader does, and
+   * that must not end the other pins and pauses. An entry that `stored` has is newer, and is no longer restored.
+   */
+  withLostEntries(stored: OwnConfigMap): OwnConfigMap {
+    const loss = this.#loss;
+    if (loss?.control === undefined || this.#leading?.term.signal.aborted) return stored;
+    const data = Object.fromEntries(Object.entries(loss.control.data).filter(([key]) => !(key in stored.data)));
+    loss.control = { ...loss.control, data };
+    return {
+      ...stored,
+      data: { ...data, ...stored.data },
+      writers: new Map([...loss.control.writers, ...stored.writers]),
+    };
   }
 
   async #restore(term: Term): Promise<undefined> {

@@ -156,11 +156,15 @@ export class AddonController {
     const { loop, lost } = this.#running;
     const { client, clock, log, source } = this.#ports;
     const names = this.#names;
+    let isKept = Promise.resolve(false);
     const onControl = async (own: OwnConfigMap | undefined): Promise<void> => {
       const before = this.#control;
       this.#control = own;
-      if (own === undefined && before !== undefined && (await lost.keepsControl(before))) return;
-      if (this.#control === own) await loop.onControl(parseControl(own));
+      if (own === undefined && before !== undefined) isKept = lost.keepsControl(before);
+      // A new ConfigMap waits for this answer too, because it may lack entries of the deleted one.
+      if ((await isKept) && own === undefined) return;
+      const complete = own && lost.withLostEntries(own);
+      if (this.#control === own) await loop.onControl(parseControl(complete));
     };
     const onUnavailable = (error: KeelsonError): void => this.#onUnwatched(names.controlConfigMap, error);
     watchControl(
