@@ -335,7 +335,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
   },
   "lose-state": {
     weight: 1,
-    variants: ["back-at-once", "back-later", "back-with-pause"],
+    variants: ["back-at-once", "back-later", "back-with-pause", "back-with-restart"],
     play: async (simulation, _, { how }) => {
       const { beliefs, machine } = simulation;
       beliefs.lineage.clear();
@@ -355,8 +355,10 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
         if (how === "back-later") await machine.sleep(2_000);
         await world.cluster.createNamespace(SYSTEM);
         await world.restoreValues();
+        if (world === simulation.calm) return;
+        if (how === "back-with-restart") await world.withoutDaemons(async () => {});
         // This command creates the control ConfigMap before the leader has stored the pins and pauses again.
-        if (how !== "back-with-pause" || world === simulation.calm) return;
+        if (how !== "back-with-pause") return;
         const { code, err } = await world.keelson(["pause", "Namespace/kube-system", "--for=1s"]);
         simulation.require(code === 0, "Truth/lost-state", `keelson pause exits with ${code}: ${err}`);
       });

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import type { Clock } from "../../async/index.ts";
-import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { RevisionSummary } from "../../history/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import { Burst, type Term } from "../../runtime/index.ts";
@@ -35,12 +35,13 @@ interface Loss {
 export class LostState {
   readonly #loop: AddonLoop;
   readonly #clock: Clock;
+  readonly #changeLog: ChangeLog;
   readonly #burst: Burst;
   #leading: { readonly term: Term; readonly claim: SetClaim; isWatching: boolean } | undefined;
   #loss: Loss | undefined;
 
   constructor(loop: AddonLoop, { clock, changeLog }: { readonly clock: Clock; readonly changeLog: ChangeLog }) {
-    [this.#loop, this.#clock] = [loop, clock];
+    [this.#loop, this.#clock, this.#changeLog] = [loop, clock, changeLog];
     const message = "the state in {namespace} was deleted and cannot be stored again yet: {error}";
     this.#burst = new Burst({
       clock,
@@ -58,6 +59,19 @@ export class LostState {
     this.#loss = undefined;
     this.#burst.begin(term);
     this.watchRenders();
+  }
+
+  /** Called before a graceful stop. Only this process still has the deleted state, so it tries once more to store it. */
+  async end(term: Term): Promise<void> {
+    // The final writes have little time, and Secrets alone are deleted whenever a revision expires.
+    if (this.#loss?.isStatusLost !== true) return;
+    await this.#burst.drain();
+    await this.#restore(term).catch((error: unknown) => {
+      const message =
+        "the deleted state in {namespace} is not stored again, so pins, pauses and renders may be lost: {error}";
+      const fields = { namespace: SYSTEM_NAMESPACE, error: messageOf(error) };
+      this.#changeLog.report({ key: "lost", level: "error", message, fields });
+    });
   }
 
   /** Starts to watch for deletions of the set's Secrets. Does nothing until the set has packages. */

@@ -271,6 +271,7 @@ export class AddonController {
   async #writeLast(term: Term): Promise<void> {
     const claim = this.#claim;
     if (claim === undefined) return;
+    if (this.#isPrepared) await this.#running?.lost.end(term);
     // If the term ended before the files were compared with the cluster, a revision could store outdated ones as the newest.
     await Promise.all([this.#isPrepared && this.#running?.loop.end(term), claim.release(term.signal)]);
     this.#claim = undefined;
