@@ -120,7 +120,7 @@ function lastingDoubts({ desired, facts, set, before, source }: Seen, note: Note
     {
       what: "other source",
       began: source === facts.source || source === SAME_SOURCE ? before.get("other source") : set,
-      reason: `it was applied from another source (path, --source or default namespace), and ${facts.source} does not declare it`,
+      reason: `it may have been applied from another source (path, --source or default namespace), and ${facts.source} does not declare it`,
     },
   ] as const;
   return doubts.flatMap(({ what, began, reason }) =>
