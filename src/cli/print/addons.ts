@@ -68,7 +68,11 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
   if (objects === 0) return describeAbsence(addon);
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
   const active = [
-    ...(chart === undefined ? (version === undefined ? [] : [version]) : [`${chart.name} ${chart.version}${app}`]),
+    ...(chart === undefined
+      ? version === undefined
+        ? []
+        : [`version ${version}`]
+      : [`${chart.name} ${chart.version}${app}`]),
     ...(revision === undefined ? [] : [`revision ${revision}`]),
   ].join(" of ");
   if (active === "") return stage === "failed" ? "the last good version is still active" : "";
