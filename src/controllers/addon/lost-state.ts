@@ -66,7 +66,7 @@ export class LostState {
     // The final writes have little time, and Secrets alone are deleted whenever a revision expires.
     if (this.#loss?.isStatusLost !== true) return;
     await this.#burst.drain();
-    await this.#restore(term).catch((error: unknown) => {
+    await this.#restore(term, "term ends").catch((error: unknown) => {
       const message =
         "the deleted state in {namespace} is not stored again, so pins, pauses and renders may be lost: {error}";
       const fields = { namespace: SYSTEM_NAMESPACE, error: messageOf(error) };
@@ -127,7 +127,7 @@ export class LostState {
     };
   }
 
-  async #restore(term: Term): Promise<undefined> {
+  async #restore(term: Term, last?: "term ends"): Promise<undefined> {
     const [loss, { packages, pipeline, versions }] = [this.#loss, this.#loop.parts];
     if (loss === undefined) return;
     if (loss.isStatusLost) await this.#leading?.claim.renew(term.signal);
@@ -136,7 +136,7 @@ export class LostState {
       if (versions.isFollowing("")) await pipeline.storeOverrides(term.signal, true);
       await this.#loop.parts.nodes?.storeAgain(term.signal);
       this.#loop.rewrite(term);
-      const renumbered = await this.#renumbered(loss, term);
+      const renumbered = await this.#renumbered(loss, term, last);
       if (renumbered !== NO_REVISION || loss.awaitsRevision !== true || loss.control !== undefined)
         await this.#restoreControl(term, loss, renumbered);
       if (renumbered === NO_REVISION) {
@@ -151,7 +151,7 @@ export class LostState {
    * If the revision history was deleted from the cluster, stores the active versions as a new revision and returns its
    * number. Numbering starts over.
    */
-  async #renumbered({ newest }: Loss, { signal }: Term): Promise<number | undefined> {
+  async #renumbered({ newest }: Loss, { signal }: Term, last?: "term ends"): Promise<number | undefined> {
     const { store, revisions, engine, healthy, rollback, records, unrecorded } = this.#loop.parts;
     // Revisions may have existed even if `newest` is undefined. This leader may not have stored one yet, for example because
     // a render is slow.
@@ -162,7 +162,7 @@ export class LostState {
     if ((await store.list(signal)).some(isKnown)) return undefined;
     const before = [...healthy];
     healthy.clear();
-    await revisions.storeAgain(signal);
+    await revisions.storeAgain(signal, last);
     const revision = revisions.revisionOf(engine.desired);
     if (revision === undefined) return NO_REVISION;
     // If an add-on still runs its last healthy version, the new revision contains that version. Record the new revision as

@@ -203,8 +203,8 @@ export class RevisionRecorder {
   }
 
   /** Stores a revision after the history was deleted. Does not wait for renders, because pins need this revision. */
-  storeAgain(signal: AbortSignal): Promise<void> {
-    return this.#flushes.run(() => this.#flush(signal, { isLost: true }), signal);
+  storeAgain(signal: AbortSignal, last?: LastChance): Promise<void> {
+    return this.#flushes.run(() => this.#flush(signal, { last, isLost: true }), signal);
   }
 
   /** True if no further revision is needed until the desired set changes. */
