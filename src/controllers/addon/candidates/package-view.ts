@@ -64,7 +64,9 @@ export interface PackageView extends PackageContent {
   readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
   /** True if no dependency is known to be unready, so the wait should end as soon as the files have stopped changing. */
   readonly isWaitBrief?: boolean;
-  /** True if the package is a chart or kustomization that a user has paused. */
+  /** Some post-install or post-upgrade hooks of the active render have not succeeded yet. */
+  readonly owesHooks?: boolean | undefined;
+  /** True if a user has paused the package, and it is a chart or kustomization, or has dependencies. */
   readonly isPaused?: boolean;
   /**
    * True if the active render is about to be replaced, even if it matches the files. That happens in these cases:

@@ -7,7 +7,7 @@ import { isOutdated } from "./capabilities.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { passwordsOf } from "./passwords.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
-import { hasHooks, isRemoval, isSkipped, latestOf } from "./records.ts";
+import { hasHooks, isFromProgram, isRemoval, isSkipped, latestOf } from "./records.ts";
 
 /** The current state of the source, the users' requests and the cluster for one package. */
 export interface Situation {
@@ -252,6 +252,15 @@ export function obstacleOf(
   // dependencies, because a dependency may break during the pause. A plan ignores dependencies, so it has no `awaited`.
   if (isPaused && (found.tree ?? awaited ?? found.annotations?.[AFTER_ANNOTATION]) !== undefined) return "pause";
   return awaited === undefined ? undefined : "dependency";
+}
+
+/**
+ * Whether a pause keeps the package's active version from changing. It does if the next version cannot take over as soon as
+ * the pause ends, because it needs a render or a check of its dependencies. The active version is applied meanwhile.
+ */
+export function waitsForUnpause(render: PackageRecord["active"], { isPaused, found }: Situation): boolean {
+  const hasDependencies = found?.kind === "valid" && found.annotations?.[AFTER_ANNOTATION] !== undefined;
+  return isPaused && (isFromProgram(render) || hasDependencies);
 }
 
 /** Whether the hooks that remain in `record.run` no longer need to run. */

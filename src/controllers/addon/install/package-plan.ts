@@ -5,12 +5,12 @@ import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
 import { inputKey } from "../versions/digests.ts";
 import { isSameRender } from "./kept-versions.ts";
-import { isSuperseded, obstacleOf } from "./next-step.ts";
+import { isSuperseded, obstacleOf, waitsForUnpause } from "./next-step.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
 import type { PackageState } from "./package-view.ts";
 import { isLeftPassword, passwordsLeftBy } from "./passwords.ts";
 import { mergedOf, synced } from "./record-sync.ts";
-import { afterHooks, hookNames, hooksToRun, isFromProgram, isRemoval, latestOf, postEventOf } from "./records.ts";
+import { afterHooks, hookNames, hooksToRun, isRemoval, latestOf, postEventOf } from "./records.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -142,7 +142,7 @@ export function stateAfterHooks(state: PackageState, previewed: PackageRecord): 
 /** The objects that the previewed upgrade drops, if it waits for the end of a pause. Pure. */
 export function droppedAfterPause({ record, situation }: PackageState, previewed: PackageRecord): Render["objects"] {
   const render = latestOf(previewed);
-  const waits = (situation.isPaused && isFromProgram(render)) || obstacleOf(record, situation) === "pause";
+  const waits = waitsForUnpause(render, situation) || obstacleOf(record, situation) === "pause";
   return render && waits ? missingFrom(render.objects, record.active?.objects) : [];
 }
 

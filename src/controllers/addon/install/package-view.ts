@@ -24,6 +24,7 @@ import {
   returnsToChosen,
   type Situation,
   waitsAfterResume,
+  waitsForUnpause,
 } from "./next-step.ts";
 import { identityOf } from "./object-identity.ts";
 import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
@@ -97,7 +98,8 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     isArriving: situation.isArriving || undefined,
     isReplaced: isReplaced(state),
     waitsAfterResume: waitsAfterResume(record, situation),
-    isPaused: situation.isPaused && isFromProgram(record.active),
+    isPaused: waitsForUnpause(record.active, situation),
+    owesHooks: record.owesHooks,
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
     rendersAtOnce: rendersAtOnce(found),

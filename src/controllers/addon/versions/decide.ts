@@ -69,7 +69,7 @@ export interface Candidate {
   readonly isRepackaged?: boolean;
   /** True if an object that the add-on has lost may be in another package, whose new version is about to become active. */
   readonly isMoving?: boolean;
-  /** True if the add-on is a chart or kustomization that a user has paused. */
+  /** See `PackageView.isPaused`. */
   readonly isPaused?: boolean | undefined;
 }
 

@@ -299,10 +299,13 @@ function pendingOf(view: PackageView, { version, stage, reason: why }: Decision)
   return [{ ...pending, isDelayed: waitsFor === "dependency", state: PROGRESS[state], reason }];
 }
 
-/** Whether a package waits to be upgraded to the files that it already runs. That is no part of any change of the source. */
-function isRefreshing({ rendered, input, isDeferred, waitsFor, stage = "" }: PackageView): boolean {
+/**
+ * Whether a package waits to be upgraded to the files that it already runs. That is no part of any change of the source,
+ * unless the upgrade to those files has not finished its hooks.
+ */
+function isRefreshing({ rendered, input, isDeferred, waitsFor, owesHooks, stage = "" }: PackageView): boolean {
   const isWaiting = waitsFor === "dependency" || waitsFor === "pause" || stage.startsWith("pre-");
-  return rendered === input && isDeferred !== true && isWaiting;
+  return rendered === input && isDeferred !== true && owesHooks !== true && isWaiting;
 }
 
 /** A snapshot of the source, with the version that was chosen for each add-on. */
