@@ -356,7 +356,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
         await world.cluster.createNamespace(SYSTEM);
         await world.restoreValues();
         if (world === simulation.calm) return;
-        if (how === "back-with-restart") await world.withoutDaemons(async () => {});
+        // By then the leader's watches have reported the deletion, but it has not stored anything again.
+        if (how === "back-with-restart") await machine.sleep(100).then(() => world.withoutDaemons(async () => {}));
         // This command creates the control ConfigMap before the leader has stored the pins and pauses again.
         if (how !== "back-with-pause") return;
         const { code, err } = await world.keelson(["pause", "Namespace/kube-system", "--for=1s"]);
