@@ -67,14 +67,8 @@ export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): str
   const { chart, version, nextChart, revision, stage, objects } = addon;
   if (objects === 0) return describeAbsence(addon);
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
-  const active = [
-    ...(chart === undefined
-      ? version === undefined
-        ? []
-        : [`version ${version}`]
-      : [`${chart.name} ${chart.version}${app}`]),
-    ...(revision === undefined ? [] : [`revision ${revision}`]),
-  ].join(" of ");
+  const named = chart === undefined ? version && `version ${version}` : `${chart.name} ${chart.version}${app}`;
+  const active = [named || [], revision === undefined ? [] : `revision ${revision}`].flat().join(" of ");
   if (active === "") return stage === "failed" ? "the last good version is still active" : "";
   const next = nextChart === undefined || nextChart.version === chart?.version ? "" : `, not ${nextChart.version}`;
   return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;

@@ -154,6 +154,14 @@ describe("the status of 25 add-ons", () => {
     for (const text of texts) expect(block?.split(text), block).toHaveLength(2);
   });
 
+  it("says that the number before a revision is a version", () => {
+    const text = printed({
+      addons: [addon("dns", { stage: "pinned", state: "progressing", version: "2", revision: 3 })],
+    });
+
+    expect(text).toContain("version 2 of revision 3 is active");
+  });
+
   it.each([80, 120])("fits %i columns, and breaks no command", (columns) => {
     const lines = printed({}, { columns }).split("\n");
 
