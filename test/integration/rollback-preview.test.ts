@@ -7,6 +7,7 @@ import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin } from "./addon-fixture/index.ts";
 
 const PROTECTED = { "keelson.dev/prune": "disabled" };
+const NOTHING_UNDONE = "already runs, so nothing is undone";
 
 function configMap(name: string, v: string, { mode = "Reconcile", annotations = {} } = {}) {
   const metadata = { name, namespace: "default", annotations, labels: { "addonmanager.kubernetes.io/mode": mode } };
@@ -40,7 +41,7 @@ describeWithControlPlane("the preview of a rollback", (plane) => {
     /** Rolls back. Returns the preview, the objects that it lists as changes, and those that have changed. */
     const rollBack = async (...revision: string[]) => {
       const [before, { out }] = [await values(), await keelson("rollback", "app", ...revision, "--dry-run")];
-      await keelson("rollback", "app", ...revision, "--yes");
+      const { out: result } = await keelson("rollback", "app", ...revision, "--yes");
       await apply();
       const after = await values();
       const listed = [...out.matchAll(/(?:changed|removed|added) ConfigMap default\/([\w-]+)/g)].map(
@@ -48,6 +49,7 @@ describeWithControlPlane("the preview of a rollback", (plane) => {
       );
       return {
         out,
+        result,
         listed: listed.sort(),
         changed: Object.keys(before).filter((name) => before[name] !== after[name]),
       };
@@ -91,6 +93,41 @@ describeWithControlPlane("the preview of a rollback", (plane) => {
     await keelson("pause", target);
     await apply();
 
-    expect(await rollBack()).toMatchObject({ out: expect.stringContaining("only after the pause"), changed: [] });
+    const warning = expect.stringContaining("only after the pause");
+    expect(await rollBack()).toMatchObject({ out: warning, result: warning, changed: [] });
+  });
+
+  it("says that nothing is undone after a rejected edit, but not when it goes further back", async () => {
+    const { apply, rollBack } = fixture("rejected");
+    for (const v of ["1", "2"]) await apply(configMap("rejected", v));
+    await apply({ ...configMap("rejected", "3"), data: { "not a key": "3" } });
+
+    expect(await rollBack()).toMatchObject({ result: expect.stringContaining(NOTHING_UNDONE), changed: [] });
+    expect(await rollBack()).toMatchObject({
+      result: expect.not.stringContaining(NOTHING_UNDONE),
+      changed: ["rejected"],
+    });
+  });
+
+  it("does not say that the newest revision runs if a pause has kept it from being applied", async () => {
+    const { keelson, apply, rollBack } = fixture("unapplied");
+    await apply(configMap("unapplied", "1"));
+    await keelson("pause", "app.yaml");
+    await apply(configMap("unapplied", "2"));
+
+    expect((await rollBack("2")).result).toMatch(/applies it;.*\n.*only after the pause/);
+    expect((await rollBack("1")).result).toContain(NOTHING_UNDONE);
+  });
+
+  it("warns of a waiting prune that it may start, although the pinned objects are unchanged", async () => {
+    const { keelson, apply, rollBack } = fixture("pruning");
+    await apply(configMap("stays", "1"), configMap("leaves", "1"));
+    await keelson("pause", "configmap/default/leaves");
+    await apply(configMap("stays", "2"));
+
+    const { result } = await rollBack("2");
+
+    expect(result).toContain("default/leaves");
+    expect(result).not.toContain(NOTHING_UNDONE);
   });
 });

@@ -10,17 +10,17 @@ import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, has, isPackage, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
-/** Runs `keelson VERB ADDON`, and returns whether it succeeded. */
+/** Runs `keelson VERB ADDON`. Returns its output in the undisturbed run, or undefined if it failed. */
 async function order(
   simulation: Simulation,
   addon: Addon,
   verb: string,
   ...flags: readonly string[]
-): Promise<boolean> {
-  const { code } = await simulation.command([verb, "ADDON", ...flags], addon);
+): Promise<string | undefined> {
+  const { code, out } = await simulation.command([verb, "ADDON", ...flags], addon);
   if (code === 0) simulation.beliefs.commanded(verb, addon.id);
   if (code === 0 && verb !== "pause") simulation.touch(addon.id);
-  return code === 0;
+  return code === 0 ? out : undefined;
 }
 
 /** The version that `keelson rollback ADDON` should return to. Undefined if a user could not predict it. */
@@ -63,7 +63,8 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   const ran = new Set(
     simulation.calm.cluster.effects.all.flatMap((each) => (each.addon === addon.id ? each.stamp : [])),
   );
-  const isDone = await order(simulation, addon, "rollback", "--yes");
+  const out = await order(simulation, addon, "rollback", "--yes");
+  const isDone = out !== undefined;
   await simulation.settle();
   const running = simulation.running(addon);
   const isKnown = running === undefined || ran.has(running);
@@ -72,6 +73,11 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
     .effectsIn(simulation.calm)
     .filter((each) => each.addon === addon.id && each.what === "succeeded" && !each.key.endsWith("-job"));
   simulation.require(hooks.length === 0, "Truth/rollback-hooks", `a rollback ran ${hooks.map(describeEffect)}`);
+  const undone = simulation
+    .effectsIn(simulation.calm)
+    .filter((each) => each.addon === addon.id && each.what !== "started");
+  const isTrue = !out?.includes("nothing is undone") || undone.length === 0;
+  simulation.require(isTrue, "Truth/rollback-output", `${out}But: ${undone.map(describeEffect).join(", ")}`);
   if (target === undefined) return;
   const message = `rollback ${addon.id} must go to ${target}, but ${isDone ? `went to ${running}` : "failed"}`;
   simulation.require(isDone && running === target, "Independence/rollback-target", message);
@@ -280,7 +286,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 2,
     play: async (simulation, addon) => {
       const wasRejected = simulation.beliefs.isRejected(simulation.source, addon.id);
-      if ((await order(simulation, addon, "retry")) && !wasRejected)
+      if ((await order(simulation, addon, "retry")) !== undefined && !wasRejected)
         await checkRetry(simulation, addon, "keelson retry");
     },
   },

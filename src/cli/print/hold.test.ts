@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { printResume, printWaiting } from "./hold.ts";
+import { printResume, printRollback, printWaiting } from "./hold.ts";
 import { createPaint } from "./report.ts";
 
 const PIN = { addon: "dns/", revision: 7, by: "keelson" };
@@ -9,6 +9,17 @@ it("warns that a version which was rolled back automatically has no second rollb
     /not rolled back automatically a second time\.\nIf it fails again: keelson rollback dns\/ 7\n$/,
   );
   expect(printResume({ pins: [PIN] })).toBe("dns/ is no longer pinned to revision 7.\n");
+});
+
+it("says if a rollback undoes nothing, and where the earlier versions are", () => {
+  expect(printRollback({ ...PIN, addon: "my dns/", wasRunning: true })).toContain(
+    "already runs, so nothing is undone. For earlier versions, run keelson history 'my dns/';",
+  );
+  expect(printRollback(PIN)).toContain("The daemon, or the next keelson apply, applies it;");
+});
+
+it("prints the warnings of a rollback on lines of their own", () => {
+  expect(printRollback({ ...PIN, warnings: ["dns/ is paused."] })).toMatch(/ends the rollback\.\ndns\/ is paused\.\n$/);
 });
 
 it.each([true, false])("suggests resume for changed files only under a user's pin (automatic: %s)", (automatic) => {

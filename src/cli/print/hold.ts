@@ -79,7 +79,11 @@ function targetOf({ object, file, addon }: PauseReport): string {
 /** Prints the result of `keelson rollback`. */
 export function printRollback(report: PinReport): string {
   const version = report.version === undefined ? "" : ` (version ${escapeControls(report.version)})`;
-  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. The daemon, or the next keelson apply, applies it; ${resumeCommand(report)} ends the rollback.\n`;
+  const warnings = (report.warnings ?? []).map((warning) => `${escapeControls(warning)}\n`);
+  const effect = report.wasRunning
+    ? `That version already runs, so nothing is undone. For earlier versions, run keelson history ${escapeControls(shellQuote(report.addon ?? ""))}`
+    : "The daemon, or the next keelson apply, applies it";
+  return `${report.addon ?? "The set"} is pinned to revision ${report.revision}${version}. ${effect}; ${resumeCommand(report)} ends the rollback.\n${warnings.join("")}`;
 }
 
 /** Prints the rollbacks that were ended. */

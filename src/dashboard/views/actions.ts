@@ -99,9 +99,12 @@ export class DashboardControls implements DashboardActions {
     const now = clock.now();
     const reported = { by, at: new Date(now).toISOString(), signal };
     switch (request.kind) {
-      case "rollback":
-        await requestRollback(history.ports(signal), { ...request, by, now });
-        return `Rolling back to revision ${request.revision}.`;
+      case "rollback": {
+        const { revision, wasRunning } = await requestRollback(history.ports(signal), { ...request, by, now });
+        return wasRunning
+          ? `Pinned to revision ${revision}. That version already runs, so nothing is undone.`
+          : `Rolling back to revision ${revision}.`;
+      }
       case "resume":
         await requestResume(history.ports(signal), { by, now }, request.addon);
         return "The directory is applied again.";

@@ -1,7 +1,6 @@
 import type { Settings } from "../../config/index.ts";
-import { type StatusReport, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
-import { addonOf } from "../../manifest/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -12,6 +11,7 @@ import type { HistoryPorts } from "./history-ports.ts";
 import { historyPorts, storeOf } from "./history-ports.ts";
 import type { RevisionDiffReport } from "./reports.ts";
 import { requireRestorable } from "./restorable.ts";
+import { pauseWarnings, pruneWarnings } from "./rollback-effect.ts";
 import { readUntouched } from "./rollback-preview.ts";
 
 /** Which revisions to compare. */
@@ -84,36 +84,6 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
     ...(skippedHooks.length > 0 && { skippedHooks }),
     ...(warnings.length > 0 && { warnings }),
   };
-}
-
-/**
- * Warns of the prunes that wait for a condition, because the rollback may meet it. For example, it may remove a volume from
- * a Pod template. The difference between the `compared` revisions does not show objects that neither has.
- */
-function pruneWarnings(status: StatusReport | undefined, compared: readonly Revision[]): readonly string[] {
-  const { objects = [], waiting = [], findings = [] } = status?.held ?? {};
-  const shown = new Set(compared.flatMap(({ contents }) => contents.map(({ key }) => key)));
-  const addons = new Set(compared.flatMap(addonsOfRevision));
-  return [...objects, ...waiting].flatMap(({ object, addon = "", findings: places = [] }) => {
-    const own = places.flatMap((at) => findings[at] ?? []);
-    const isWaiting = own.length > 0 && own.every(({ effect, hidden }) => effect === "wait" && !hidden);
-    const isConcerned = addons.has(addon) || own.some(({ about = "" }) => shown.has(about));
-    if (!isWaiting || !isConcerned || shown.has(refKey(object))) return [];
-    const conditions = [...new Set(own.flatMap(({ until }) => until ?? []))].join(" and ") || "its wait ends";
-    return `${describeRef(object)} will be deleted when ${conditions}. The rollback may cause that.`;
-  });
-}
-
-/** Names the pauses that delay the rollback of some of these objects. */
-function pauseWarnings(status: StatusReport | undefined, objects: Revision["contents"]): readonly string[] {
-  return (status?.pauses ?? []).flatMap(({ addon, file, object, until }) => {
-    const isDelayed = objects.some(
-      ({ key, manifest }) =>
-        addonOf(manifest) === addon || manifest.origin.file === file || key === (object && refKey(object)),
-    );
-    const name = object === undefined ? (addon ?? file) : describeRef(object);
-    return isDelayed ? `${name} is paused until ${until}, and is rolled back only after the pause.` : [];
-  });
 }
 
 /**

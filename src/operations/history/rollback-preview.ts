@@ -13,8 +13,9 @@ import {
 } from "../../object/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";
 
-const PARALLEL = 16;
-const READ_WITHIN_MS = 5_000;
+/** How many live objects are read at once, and how long all of those reads may delay a rollback. */
+export const PARALLEL = 16;
+export const READ_WITHIN_MS = 5_000;
 const REASONS = {
   ensured: "These EnsureExists objects stay as they are",
   protected: "These objects are protected from pruning, and stay",
@@ -37,8 +38,7 @@ export async function readUntouched(
   { target, status }: { readonly target: Revision; readonly status: StatusReport | undefined },
 ): Promise<Untouched> {
   const restored = new Set(target.contents.map(({ key }) => key));
-  const { objects = [], waiting = [], more, leftOut, moreWaiting } = status?.held ?? {};
-  const listsAllPrunes = status !== undefined && !more?.length && !leftOut && !moreWaiting;
+  const { objects = [], waiting = [] } = status?.held ?? {};
   const pruned = new Set([...objects, ...waiting].map(({ object }) => refKey(object)));
   const storedAt = Math.floor(Date.parse(target.time) / 1_000) * 1_000;
   const signal = withTimeout(ports.signal, READ_WITHIN_MS);
@@ -48,7 +48,7 @@ export async function readUntouched(
     if (restored.has(object.key)) return undefined;
     if (hasProtection({ labels, annotations })) return REASONS.protected;
     // The prune of an object that an edit has removed goes on, however old the object is.
-    const mayBeRemoved = object.isLeaving === true || pruned.has(object.key) || !listsAllPrunes;
+    const mayBeRemoved = object.isLeaving === true || pruned.has(object.key) || !listsAllPrunes(status);
     return !mayBeRemoved && Date.parse(creationTimestamp) < storedAt ? REASONS.older : undefined;
   };
   const limiter = new Limiter(PARALLEL);
@@ -63,8 +63,14 @@ export async function readUntouched(
   };
 }
 
-/** Empty if the object does not exist. */
-async function readMetadata(
+/** Whether the status names every object whose prune is pending. */
+export function listsAllPrunes(status: StatusReport | undefined): boolean {
+  const { more, leftOut, moreWaiting } = status?.held ?? {};
+  return status !== undefined && !more?.length && !leftOut && !moreWaiting;
+}
+
+/** Empty if the object does not exist. Has only the manifest's mode label if the object cannot be read. */
+export async function readMetadata(
   { client, signal }: HistoryPorts,
   { ref, manifest, mode }: RevisionObject,
 ): Promise<Partial<KubeObject["metadata"]>> {

@@ -11,6 +11,7 @@ import type { HistoryPorts, Request } from "./history-ports.ts";
 import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
 import { requireRestorable } from "./restorable.ts";
+import { readEffect } from "./rollback-effect.ts";
 
 /** The target of a rollback: the set or an add-on, and a revision. */
 export interface RollbackTarget {
@@ -47,10 +48,12 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
   await requireRestorable(ports, target, addon);
+  const effect = await readEffect(ports, target, scope);
   await writePin(client, namesOf(ports.set), { ...scope, revision, by, at: isoOf(now), reason, signal });
   const version = addon === undefined ? undefined : versionInRevision(stored, addon);
   return {
     ...pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) }),
     ...(version && { version }),
+    ...effect,
   };
 }

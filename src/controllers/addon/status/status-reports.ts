@@ -69,6 +69,10 @@ export interface PinReport {
   readonly revision: number;
   /** The add-on's version in that revision. Only in the output of `keelson rollback`. */
   readonly version?: string;
+  /** The live objects already had that version, so nothing is undone. Only in the output of `keelson rollback ADDON`. */
+  readonly wasRunning?: true;
+  /** The pauses that delay the rollback, and the pending prunes that it may start. Only in the output of `keelson rollback`. */
+  readonly warnings?: readonly string[];
   /** The user who requested the rollback, such as `alice (alice@cp-1)`. */
   readonly by: string;
   /** When the rollback was requested; RFC 3339. Absent if no time was stored. */
