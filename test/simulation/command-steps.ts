@@ -364,6 +364,8 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
         if (world === simulation.calm) return;
         // By then the leader's watches have reported the deletion, but it has not stored anything again.
         if (how === "back-with-restart") await machine.sleep(100).then(() => world.withoutDaemons(async () => {}));
+        const gaveUp = world.lastLogLines.filter((line) => line.includes("may be lost: stopped"));
+        simulation.require(gaveUp.length === 0, "Truth/lost-state", `the stop itself was the reason: ${gaveUp}`);
         // This command creates the control ConfigMap before the leader has stored the pins and pauses again.
         if (how !== "back-with-pause") return;
         const { code, err } = await world.keelson(["pause", "Namespace/kube-system", "--for=1s"]);

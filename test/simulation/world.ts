@@ -55,6 +55,8 @@ export class World {
   readonly omitted: Set<string> = new Set();
   /** Daemons that exited without being stopped. */
   readonly crashes: string[] = [];
+  /** What daemons have logged after they were told to stop. */
+  readonly lastLogLines: string[] = [];
   /** The output of each `keelson prune` so far. */
   readonly prunes: string[] = [];
   leader: Node;
@@ -200,7 +202,8 @@ export class World {
       this.#writes = [...this.#writes.slice(1 - LOOP.writes), machine.now()];
       this.onWrite?.(node, path);
     });
-    const print = (text: string): void => void (stop.signal.aborted || log(`${node.name}: ${text.trimEnd()}`));
+    const print = (text: string): void =>
+      void (stop.signal.aborted ? this.lastLogLines.push(text) : log(`${node.name}: ${text.trimEnd()}`));
     const environment = { ...this.#environment(node), KUBECONFIG: kubeconfig, ...variables };
     const args = ["run", "--http-address=off"];
     const ended = program

@@ -137,8 +137,11 @@ export class LostState {
       await this.#loop.parts.nodes?.storeAgain(term.signal);
       this.#loop.rewrite(term);
       const renumbered = await this.#renumbered(loss, term, last);
-      if (renumbered !== NO_REVISION || loss.awaitsRevision !== true || loss.control !== undefined)
-        await this.#restoreControl(term, loss, renumbered);
+      if (renumbered !== NO_REVISION || loss.awaitsRevision !== true || loss.control !== undefined) {
+        const reload = await this.#restoreControl(term, loss, renumbered);
+        // A daemon that stops applies nothing more, and its reads are already aborted.
+        if (last === undefined) await reload();
+      }
       if (renumbered === NO_REVISION) {
         Object.assign(loss, { control: undefined, awaitsRevision: true });
         throw new KeelsonError("Timeout", "the active versions are not stored as a revision yet");
@@ -173,7 +176,8 @@ export class LostState {
     return revision;
   }
 
-  async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<void> {
+  /** Stores the active revisions, pins and pauses. Returns a function that makes this daemon use what was stored. */
+  async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<() => Promise<void>> {
     const { records, names, versions } = this.#loop.parts;
     const stored = records.activeRevisions.map(
       ([addon, revision, isAutomatic]) =>
@@ -189,14 +193,15 @@ export class LostState {
     const control =
       loss.control ??
       (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);
-    if (control === undefined) return reload(records.control);
+    if (control === undefined) return () => reload(records.control);
     const entries = Object.entries(control.data).map(([key, text]) => {
       const pin = renumbered !== undefined && subjectOf(key, text).kind === "pin" ? parsedPin(text) : undefined;
       const isStale = pin !== undefined && (loss.control !== undefined || pin.revision === NO_REVISION);
       return [key, isStale ? JSON.stringify({ ...pin, revision: renumbered }) : text];
     });
     const write = { data: Object.fromEntries(entries), manager: `${names.manager}-status`, signal: term.signal };
-    await reload(parseControl(await writeOwn(term.client, names.controlConfigMap, write)));
+    const written = parseControl(await writeOwn(term.client, names.controlConfigMap, write));
+    return () => reload(written);
   }
 }
 
