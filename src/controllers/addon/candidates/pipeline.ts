@@ -129,6 +129,8 @@ export class Pipeline {
     this.#earlier = new EarlierOverrides({
       revisions: ports.revisions,
       withStored: (objects) => this.#overrides?.mergeInto(objects, "stored") ?? objects,
+      isFollowing: ports.isFollowing ?? (() => true),
+      isPinned: ports.isPinned ?? (() => false),
     });
   }
 
@@ -298,11 +300,9 @@ export class Pipeline {
       ...(kept && { objects: kept.objects }),
       sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
     };
-    // Remember the objects with their overrides, so that a package keeps these overrides during its next upgrade. Skip
-    // packages that run a stored revision, because of a pin or because this node's files are outdated. A one-shot command
-    // remembers nothing: it takes the earlier overrides from the cluster.
-    const following = packages.filter(({ name }) => this.#ports.isFollowing?.(name) !== false);
-    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, following);
+    // Remember the objects with their overrides, so that a package keeps these overrides during its next upgrade. A one-shot
+    // command remembers nothing: it takes the earlier overrides from the cluster.
+    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, packages);
     const labelled = desiredAddons(snapshot, applySet);
     const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
     const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };

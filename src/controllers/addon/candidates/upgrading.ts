@@ -14,14 +14,20 @@ export interface EarlierOverridesPorts {
   readonly revisions: Pick<RevisionStore, "list" | "load"> | undefined;
   /** Merges the overrides that were last read from the cluster into objects. */
   readonly withStored: (objects: readonly ManifestObject[]) => readonly ManifestObject[];
+  /** False if the add-on runs a stored revision, because of a pin or because this node's files are outdated. */
+  readonly isFollowing: (addon: string) => boolean;
+  /** Whether a user has rolled the add-on back. */
+  readonly isPinned: (addon: string) => boolean;
 }
 
 interface Applied {
   readonly objects: readonly ManifestObject[];
   readonly packages: readonly PackageView[];
+  /** The names of the packages that were pinned. */
+  readonly pinned: ReadonlySet<string>;
 }
 
-const NOTHING: Applied = { objects: [], packages: [] };
+const NOTHING: Applied = { objects: [], packages: [], pinned: new Set() };
 
 /** The timeout for reading the newest revision. A hanging read must not block the set. */
 const READ_WITHIN_MS = 5_000;
@@ -51,10 +57,26 @@ export class EarlierOverrides {
     [this.#applied, this.#revisions, this.#unrecorded] = [NOTHING, new Map(), unrecorded];
   }
 
-  /** Remembers the objects that are passed to the engine. `packages` must omit those that run a stored revision. */
-  remember(objects: readonly ManifestObject[], packages: readonly PackageView[]): void {
-    this.#applied = { objects, packages };
-    if (packages.length > 0 && !packages.some(isUpgrading)) this.#revisions = new Map();
+  /**
+   * Remembers the objects that are passed to the engine, for the packages that follow their files. A pinned package keeps what
+   * was remembered before: if a pause keeps the pin from being applied, that render still runs after the resume.
+   */
+  remember(objects: readonly ManifestObject[], views: readonly PackageView[]): void {
+    const { isFollowing, isPinned } = this.#ports;
+    const following = views.filter(({ name }) => isFollowing(name));
+    // A package follows its files only a moment after its pin has ended.
+    const pinned = views.filter(({ name }) => !isFollowing(name) && (isPinned(name) || this.#applied.pinned.has(name)));
+    const kept = this.#applied.packages.filter((before) => pinned.some((view) => isSameRender(before, view)));
+    const isKept = (object: ManifestObject): boolean => kept.some(({ name }) => name === object.package?.name);
+    this.#applied = {
+      objects:
+        kept.length === 0
+          ? objects
+          : [...objects.filter((each) => !isKept(each)), ...this.#applied.objects.filter(isKept)],
+      packages: [...following, ...kept],
+      pinned: new Set(pinned.map(({ name }) => name)),
+    };
+    if (following.length > 0 && ![...following, ...pinned].some(isUpgrading)) this.#revisions = new Map();
   }
 
   /** Call this when the engine has received `objects`. */
@@ -154,8 +176,7 @@ export class EarlierOverrides {
     const { name, rendered, renderId, chart, keys, objects } = view;
     const [before, last] = [this.#rememberedAs(name), this.#revisions.get(name)];
     if (rendered === undefined) return undefined;
-    if (before !== undefined)
-      return before.rendered === rendered && before.renderId === renderId ? this.#applied.objects : undefined;
+    if (before !== undefined) return isSameRender(before, view) ? this.#applied.objects : undefined;
     // If no revision has the package, it has just returned. The stored overrides do not apply to it then.
     if (last !== undefined && !hasPackage(last, view)) return undefined;
     // Prefer the revision to the stored overrides, which may have been edited during the upgrade.
@@ -171,6 +192,10 @@ export class EarlierOverrides {
   #rememberedAs(name: string): PackageView | undefined {
     return this.#applied.packages.find((each) => each.name === name && each.rendered !== undefined);
   }
+}
+
+function isSameRender(first: PackageView, second: PackageView): boolean {
+  return first.name === second.name && first.rendered === second.rendered && first.renderId === second.renderId;
 }
 
 function hasPackage({ contents }: Revision, { name }: PackageView): boolean {
