@@ -11,6 +11,7 @@ import {
   describeCiphertext,
   describeValueSources,
   isFromCrds,
+  manifestPaths,
   mayHaveEncodedCiphertext,
   withStandIns,
   withSubcharts,
@@ -182,7 +183,8 @@ export class Renderer {
   }
 
   async #build(found: TreePackage, context: ChartContext, workspace: Workspace): Promise<Built> {
-    const { chart, kustomize, manifests = [] } = found.descriptor.spec;
+    const { chart, kustomize } = found.descriptor.spec;
+    const manifests = manifestPaths(found.descriptor.spec, found.tree) ?? [];
     if (kustomize !== undefined) return { objects: await buildKustomization({ ...found, kustomize }, workspace) };
     if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(found, path)) };
     if (!this.#hasHelm4) await requireHelm4(workspace);

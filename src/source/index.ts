@@ -42,14 +42,21 @@ export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/ch
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
 export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
 export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";
-export { describedFolders, findPackages, isInFolder, packageProblem } from "./packages/find-packages.ts";
+export {
+  describedFolders,
+  findPackages,
+  isInFolder,
+  packageProblem,
+  unreadWarnings,
+} from "./packages/find-packages.ts";
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
-export { kustomizationFiles, pathsAt } from "./packages/kustomization-files.ts";
+export { kustomizationFiles, pathsAt, readKustomization } from "./packages/kustomization-files.ts";
 export { namesObject, protectsObject } from "./packages/named-objects.ts";
-export { kustomizationIn, pathInPackage, unreadFiles } from "./packages/named-paths.ts";
+export { isSharedPath, kustomizationIn, manifestPaths, pathInPackage, unreadFiles } from "./packages/named-paths.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
+export { describeUnreadManifest } from "./packages/unread-manifests.ts";
 export { describeValueSources, valueLeaves } from "./packages/value-sources.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
 export { isFromCrds, renderManifests, withPackages } from "./packages/with-packages.ts";

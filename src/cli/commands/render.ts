@@ -94,7 +94,7 @@ async function printPackage(
   const { helm, kustomize, registryConfig, registryCa, overrides, environment: selected } = settings;
   const rendered = await renderPackage(
     path,
-    { helm, kustomize, registryConfig, registryCa, overrides, selected, environment },
+    { helm, kustomize, registryConfig, registryCa, overrides, selected, environment, addonPath: settings.addonPath },
     signal,
   );
   if (rendered === undefined && given.length > 0)

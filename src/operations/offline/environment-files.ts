@@ -73,5 +73,5 @@ export function filesIn(spec: unknown): readonly string[] {
   return [...["chart", "manifests", "valuesFiles"].map((field) => fieldOf(spec, field)), patches]
     .flat()
     .filter((path) => typeof path === "string")
-    .map((path) => posix.normalize(path));
+    .map((path) => posix.join(path, "."));
 }

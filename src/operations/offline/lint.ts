@@ -55,11 +55,11 @@ async function adviceFor(
     ...(all?.variants ?? []).flatMap((variant) => filesNamedBy(variant, name)),
   ];
   return distinct(
-    packages.flatMap(({ name = "", folder, unread = [], advice = [] }) =>
+    packages.flatMap(({ name = "", unread = [], advice = [] }) =>
       [
         ...unread
-          .filter((path) => !namedFor(name).some((named) => `${path}/`.startsWith(`${named}/`)))
-          .map((path) => `nothing reads ${folder}/${path}: name it in spec.valuesFiles or spec.chart, or remove it`),
+          .filter(([path]) => !namedFor(name).some((named) => named === "." || `${path}/`.startsWith(`${named}/`)))
+          .map(([, warning]) => warning),
         ...advice,
       ].map((text) => [name, text] as const),
     ),

@@ -10,9 +10,17 @@ import { digestOf } from "../../object/index.ts";
 import { type ChartVersion, Renderer, type RenderSettings } from "../../render/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { commandSource, isSingleFile, renderSettings } from "../../setup/index.ts";
-import type { FoundPackage, PackageContent, SopsOptions, Source, ValuesReference } from "../../source/index.ts";
+import type {
+  FoundPackage,
+  PackageContent,
+  SopsOptions,
+  Source,
+  ValidPackage,
+  ValuesReference,
+} from "../../source/index.ts";
 import {
   DESCRIPTOR_FILE,
+  describeUnreadManifest,
   ENVIRONMENTS_FOLDER,
   findPackages,
   nodeFileSystem,
@@ -35,8 +43,8 @@ export interface OfflinePackage extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** Notes about behaviour that may surprise users but is not an error. */
   readonly advice?: readonly string[];
-  /** The package's values files and chart archives that its `keelson.yaml` does not refer to. */
-  readonly unread?: readonly string[];
+  /** The package's files that nothing reads, each with its warning. */
+  readonly unread?: readonly (readonly [path: string, warning: string])[];
   /** The package that was rendered. */
   readonly found?: FoundPackage;
 }
@@ -143,6 +151,7 @@ async function renderOffline(
 /** How one package is rendered. */
 interface PackageOptions extends RenderSettings {
   readonly overrides?: readonly string[] | undefined;
+  readonly addonPath?: string | undefined;
   /** The environments that `--environment` selects. */
   readonly selected?: readonly string[] | undefined;
 }
@@ -153,14 +162,20 @@ interface PackageOptions extends RenderSettings {
  */
 export async function renderPackage(
   path: string,
-  { overrides = [], selected = [], ...settings }: PackageOptions,
+  { overrides = [], selected = [], addonPath = path, ...settings }: PackageOptions,
   signal: AbortSignal,
 ): Promise<OfflinePackage | undefined> {
   const written = basename(path) === DESCRIPTOR_FILE ? dirname(path) : path;
   if (parseDescriptor(await readFile(join(written, DESCRIPTOR_FILE)).catch(() => "")).kind === "other")
     return undefined;
   const folder = await realpath(written);
-  const root = (selected.length > 0 ? folderWithEnvironments(dirname(folder)) : undefined) ?? dirname(folder);
+  const root = (selected.length > 0 ? folderWith(ENVIRONMENTS_FOLDER, dirname(folder)) : undefined) ?? dirname(folder);
+  // The package's source is the add-on directory if that contains it, else its Git working tree.
+  const addons = await realpath(addonPath).catch(() => undefined);
+  const boundary =
+    addons !== undefined && folder.startsWith(join(addons, sep))
+      ? addons
+      : (folderWith(".git", root) ?? folderWith(ENVIRONMENTS_FOLDER, root));
   // The loader recognises a package only if it is a sub-folder of the loaded directory. So load the package's parent
   // folder, and hide the other add-ons in it.
   const list: typeof nodeFileSystem.list = (directory) => {
@@ -174,7 +189,7 @@ export async function renderPackage(
   };
   const { environment } = settings;
   const common = { settleMs: 0, sops: { program: environment.KEELSON_SOPS || undefined, environment } };
-  const options = { root, ...common, fileSystem: { ...nodeFileSystem, list } };
+  const options = { root, boundary, ...common, fileSystem: { ...nodeFileSystem, list } };
   const source = withOverrides(
     options,
     overrides.map((each) => ({ root: each, ...common })),
@@ -191,9 +206,10 @@ export async function renderPackage(
   return { name: undefined, folder: basename(folder), hooks: [], ...rendered, objects, problems: snapshot.problems };
 }
 
-function folderWithEnvironments(from: string): string | undefined {
-  if (existsSync(join(from, ENVIRONMENTS_FOLDER))) return from;
-  return dirname(from) === from ? undefined : folderWithEnvironments(dirname(from));
+/** The nearest folder, from `from` upwards, that has an entry of this name. */
+function folderWith(name: string, from: string): string | undefined {
+  if (existsSync(join(from, name))) return from;
+  return dirname(from) === from ? undefined : folderWith(name, dirname(from));
 }
 
 async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {
@@ -202,7 +218,7 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
   const valuesFrom = referencesOf(found);
   const nothing = { name, folder, found, annotations, valuesFrom, objects: [], hooks: [], problems: [] };
   if (found.kind === "invalid") return { ...nothing, problems: found.problems };
-  if (found.tree === undefined) return { ...nothing, objects: renderManifests(found) };
+  if (found.tree === undefined) return { ...nothing, objects: renderManifests(found), unread: unreadIn(found) };
   try {
     const { objects, hooks, warnings, chart, traits } = await renderer.render(found, {}, signal);
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
@@ -220,7 +236,7 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
       problems,
       chart,
       advice,
-      unread: unreadFiles(found.descriptor, found.tree),
+      unread: unreadIn(found),
     };
   } catch (error) {
     if (isAborted(error)) throw error;
@@ -228,6 +244,16 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
     const message = mayLackValues ? `${messageOf(error)} (${WITHOUT_CLUSTER})` : messageOf(error);
     return { ...nothing, problems: [packageProblem(folder, { message })] };
   }
+}
+
+function unreadIn({ folder, descriptor, tree = new Map(), unread }: ValidPackage): readonly [string, string][] {
+  const remedy = "name it in spec.valuesFiles or spec.chart, or remove it";
+  return [
+    ...new Map([
+      ...unreadFiles(descriptor, tree).map((path) => [path, `nothing reads ${folder}/${path}: ${remedy}`] as const),
+      ...(unread?.paths ?? []).map((path) => [path, describeUnreadManifest(folder, path, descriptor)] as const),
+    ]),
+  ];
 }
 
 /** The upgrade rules in a directory: dependencies between add-ons, and time limits for automatic rollback. */

@@ -2,12 +2,13 @@ import { posix } from "node:path";
 import { requireLocalPath } from "../artifact/reference.ts";
 import { ENVIRONMENTS_FOLDER, isDescriptorPath, isEnvironmentPath } from "../directory/file-rules.ts";
 import { FileError, nodeFileSystem } from "../directory/file-system.ts";
-import { scanDirectory } from "../directory/scan.ts";
+import { type ScannedFile, scanDirectory } from "../directory/scan.ts";
+import { isSharedPath } from "../packages/named-paths.ts";
 import { type DirectoryFile, MAX_BUNDLED_BYTES } from "./bundle.ts";
 
 /** The files of an add-on directory, sorted by path. */
 export interface DirectoryContent {
-  /** The directory's manifests, and every file of its packages. */
+  /** The directory's manifests, every file of its packages, and the files that their kustomizations share. */
   readonly files: readonly DirectoryFile[];
   /**
    * Whether any folder is a package. A folder with a Helm chart also counts, because it may be a package whose descriptor
@@ -37,7 +38,13 @@ export function readDirectory(root: string): DirectoryContent {
     .filter((path) => isDescriptorPath(path) && !isEnvironmentPath(path))
     .map((path) => posix.dirname(path));
   const charts = [...manifests, ...scan.ignored.map(({ file }) => file)].filter((path) => CHART.test(path));
-  const paths = new Set([...manifests, ...charts, ...folders.flatMap((folder) => packageFiles(root, folder))]);
+  const shared = [...scan.files.values()].flatMap((file) => sharedFiles(root, file, scan.files));
+  const paths = new Set([
+    ...manifests,
+    ...charts,
+    ...shared,
+    ...folders.flatMap((folder) => packageFiles(root, folder)),
+  ]);
   const files = [...paths].sort().map((path) => {
     const { bytes } = nodeFileSystem.read(`${root}/${path}`, MAX_BUNDLED_BYTES);
     if (bytes.length > MAX_BUNDLED_BYTES) throw new FileError("EFBIG", `${root}/${path} is larger than 50 MiB`);
@@ -54,6 +61,15 @@ export function readDirectory(root: string): DirectoryContent {
     hasPackages: folders.length + charts.length > 0,
     hasEnvironments: scan.environments !== undefined,
   };
+}
+
+/** The files outside a package that its kustomizations read. Rejects an escaping link that the bundle would turn into a copy. */
+function sharedFiles(root: string, file: ScannedFile, bundled: ReadonlyMap<string, unknown>): readonly string[] {
+  if (file.kind !== "file" || file.tree === undefined) return [];
+  for (const [path, why] of file.tree.shared?.refused ?? [])
+    if (bundled.has(posix.join(file.path, path)))
+      throw new FileError("EINVAL", `${root}/${file.path}: a kustomization names ${path}, which ${why}`);
+  return file.tree.files.filter(({ path }) => isSharedPath(path)).map(({ path }) => posix.join(file.path, path));
 }
 
 /**

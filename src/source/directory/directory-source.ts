@@ -11,6 +11,7 @@ import { withEnvironments } from "./environments.ts";
 import { FileLedger } from "./file-ledger.ts";
 import { type DirectoryRole, isEnvironmentPath } from "./file-rules.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
+import { withoutSharedFiles } from "./hide-shared.ts";
 import { reloadTouched } from "./load-file.ts";
 import { type ScanResult, scanDirectory } from "./scan.ts";
 import { TimeLimit } from "./time-limit.ts";
@@ -20,6 +21,8 @@ import { WatcherSet } from "./watcher-set.ts";
 export interface DirectorySourceOptions {
   /** The directory, or a symlink to one. */
   readonly root: string;
+  /** The folder that the references of kustomizations may not leave. It contains `root`. Default: `root`. */
+  readonly boundary?: string | undefined;
   /** Default: the real clock. */
   readonly clock?: Clock;
   /** The settle time: how long a file must stay unchanged before its new content takes effect. Default: 250. */
@@ -73,6 +76,7 @@ const YIELD_BYTES = 256 * 1024;
 /** A directory of manifests, scanned recursively. */
 export class DirectorySource implements Source {
   readonly root: string;
+  readonly #boundary: string | undefined;
   readonly #clock: Clock;
   readonly #fileSystem: FileSystem;
   readonly #options: Required<Pick<DirectorySourceOptions, "pollMs" | "fastPollMs" | "loadPatienceMs" | "role">>;
@@ -111,6 +115,7 @@ export class DirectorySource implements Source {
     const { settleMs = 250, pollMs = 30_000, fastPollMs = 1_000, loadPatienceMs = 10_000 } = options;
     this.#limit = new TimeLimit(options.readWithinMs ?? 5_000);
     this.root = root;
+    this.#boundary = options.boundary;
     this.#clock = clock;
     this.#fileSystem = fileSystem;
     this.#heartbeat = options.heartbeat ?? options.heart;
@@ -287,7 +292,11 @@ export class DirectorySource implements Source {
       [this.#selected, this.#ledger, this.#shownRevision] = [this.#wanted, this.#newLedger(), -1];
     }
     const role = this.#selected.length > 0 ? "overridden" : this.#options.role;
-    const scan = scanDirectory(this.#fileSystem, this.root, { role, environments: this.#selected });
+    const scan = scanDirectory(this.#fileSystem, this.root, {
+      role,
+      environments: this.#selected,
+      boundary: this.#boundary,
+    });
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;
     // Use the time of the latest file notification as the time of the changes, instead of the time of this scan. Any later
@@ -337,7 +346,7 @@ export class DirectorySource implements Source {
     const sequence = (this.#snapshot?.sequence ?? 0) + 1;
     const surroundings = { ignored: this.#ignored, mounts: this.#mounts, configMaps: this.#configMaps };
     const whole = buildSnapshot({ root: this.root, ledger: this.#ledger, ...surroundings, sequence });
-    this.#snapshot = withEnvironments(whole, this.#available, this.#selected);
+    this.#snapshot = withEnvironments(withoutSharedFiles(whole), this.#available, this.#selected);
     return this.#snapshot;
   }
 }

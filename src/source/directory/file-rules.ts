@@ -61,6 +61,9 @@ export function configMapsAmong(names: readonly string[]): readonly string[] | u
   return named.length > 0 || names.includes("..data") ? named.sort() : undefined;
 }
 
+/** Why the scan ignores a link in a package whose target it has already listed. */
+export const REPEATED_LINK = "it is a link to a file or folder that is read under another name";
+
 /** The name of a package's descriptor. */
 export const DESCRIPTOR_FILE = "keelson.yaml";
 

@@ -20,6 +20,16 @@ export interface ScannedTree {
   /** The package's directories, keyed by real path. */
   readonly directories: ReadonlyMap<string, FileStat>;
   readonly errors: readonly { readonly path: string; readonly message: string }[];
+  /** Set if a kustomization may refer to files outside the package. Those are among `files`, and start with `../`. */
+  readonly shared?: SharedPaths | undefined;
+}
+
+/** Facts about the paths that a package's kustomizations name. */
+interface SharedPaths {
+  /** The files that are listed as resources. */
+  readonly resources: ReadonlySet<string>;
+  /** The paths that must not be read, each with the reason. */
+  readonly refused: ReadonlyMap<string, string>;
 }
 
 /** One file of a package. Its content is not kept in memory. */
@@ -44,8 +54,9 @@ export function isBlankFile(bytes: Uint8Array): boolean {
 export type PackageFiles = ReadonlyMap<string, PackageFile>;
 
 /** A package's files as one snapshot entry. Its key is the folder's path with a trailing slash. */
-interface LoadedTree extends SourceFile {
+export interface LoadedTree extends SourceFile {
   readonly members: PackageFiles;
+  readonly shared: SharedPaths | undefined;
   /**
    * Whether Helm or kustomize renders the package. If false, the package has plain manifests, and the snapshot also has a
    * separate entry for each of those files.
@@ -99,9 +110,13 @@ export function scanTree(fileSystem: FileSystem, root: string): ScannedTree {
   };
 
   walk(root, "", [root]);
-  if (entries > MAX_ENTRIES || files.reduce((sum, { stat }) => sum + stat.size, 0) > MAX_PACKAGE_BYTES)
-    errors.push({ path: "", message: `the package has more than 50 MiB or ${MAX_ENTRIES} files: remove unused files` });
-  return { files, directories, errors };
+  return { files, directories, errors: [...errors, ...exceededLimits(files, entries)] };
+}
+
+/** An error if a package is too large. */
+export function exceededLimits(files: ScannedTree["files"], entries: number = files.length): ScannedTree["errors"] {
+  if (entries <= MAX_ENTRIES && files.reduce((sum, { stat }) => sum + stat.size, 0) <= MAX_PACKAGE_BYTES) return [];
+  return [{ path: "", message: `the package has more than 50 MiB or ${MAX_ENTRIES} files: remove unused files` }];
 }
 
 function isInput(name: string): boolean {
@@ -116,11 +131,16 @@ export function statOfTree({
   files,
   directories,
   errors,
+  shared,
 }: ScannedTree): Pick<FileStat, "identity" | "size" | "changedMs"> {
   const stats = files.map(({ stat }) => stat);
   return {
     identity: contentDigest(
-      JSON.stringify([files.map(({ path, readPath, stat }) => [path, readPath, stat.identity]), errors]),
+      JSON.stringify([
+        files.map(({ path, readPath, stat }) => [path, readPath, stat.identity]),
+        errors,
+        [...(shared?.refused ?? [])],
+      ]),
     ),
     size: stats.reduce((sum, { size }) => sum + size, 0),
     changedMs: [...stats, ...directories.values()].reduce((last, { changedMs }) => Math.max(last, changedMs), 0),
@@ -134,7 +154,7 @@ export function statOfTree({
  */
 export function loadTree(
   { path: folder, identity, size }: { readonly path: string; readonly identity: string; readonly size: number },
-  { files, errors, isRendered }: ScannedTree & Pick<LoadedTree, "isRendered">,
+  { files, errors, isRendered, shared }: ScannedTree & Pick<LoadedTree, "isRendered">,
   fileSystem: FileSystem,
 ): LoadedTree | undefined {
   const members = new Map<string, PackageFile>();
@@ -152,6 +172,7 @@ export function loadTree(
     size,
     digest,
     members,
+    shared,
     isRendered,
     problems,
     objects: [],

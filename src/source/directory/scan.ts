@@ -1,14 +1,14 @@
 import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
-import { MAX_FILE_BYTES } from "../../manifest/index.ts";
-import { needsPrograms, parseDescriptor } from "../packages/descriptor.ts";
-import { encryptedSpec } from "../sops/ciphertext.ts";
+import { packageNeedsPrograms } from "../packages/needs-programs.ts";
+import { withSharedFiles } from "../packages/shared-files.ts";
 import {
   configMapsAmong,
   DESCRIPTOR_FILE,
   type DirectoryRole,
   ENVIRONMENTS_FOLDER,
   isEnvironmentPath,
+  REPEATED_LINK,
   ruleFor,
 } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
@@ -63,7 +63,7 @@ export interface ScanResult {
 }
 
 /**
- * Lists and stats everything under `root`, following symlinks. Reads no file content except package descriptors. A file
+ * Lists and stats everything under `root`, following symlinks. Reads only descriptors and kustomizations. A file
  * that is reachable by several paths is listed once: under its real name if it is inside the root, otherwise under the
  * alphabetically first symlink. The `..data` symlink of a ConfigMap or Secret volume is resolved once, so that all files
  * come from the same version.
@@ -78,6 +78,8 @@ export interface ScanScope {
   readonly role?: DirectoryRole;
   /** The folders of `_environments` to scan. Default: none. */
   readonly environments?: readonly string[] | "all";
+  /** The folder that the references of kustomizations may not leave. It contains the root. Default: the root. */
+  readonly boundary?: string | undefined;
 }
 
 interface PendingLink {
@@ -98,12 +100,15 @@ class Scan {
   readonly #seenFiles: Set<string> = new Set();
   readonly #mountPoints: ReadonlySet<string>;
   readonly #mounts: Set<string> = new Set();
+  readonly #packages: string[] = [];
+  #boundary: string;
   #links: PendingLink[] = [];
   #environments: readonly string[] | undefined;
   #configMaps: readonly string[] | undefined;
   #hasRaced = false;
 
-  constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [] }: ScanScope) {
+  constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [], boundary }: ScanScope) {
+    this.#boundary = boundary ?? root;
     this.#role = role;
     this.#selected = environments;
     this.#fileSystem = fileSystem;
@@ -132,6 +137,7 @@ class Scan {
       if (stat === undefined) return missing("ENOENT", "it does not exist");
       if (stat.kind !== "directory") return missing("ENOTDIR", `it is ${stat.what}, not a directory`);
       const real = this.#fileSystem.realPath(this.#root);
+      this.#boundary = this.#fileSystem.realPath(this.#boundary);
       const entries = this.#fileSystem.list(real);
       this.#configMaps = configMapsAmong(entries.map(({ name }) => name));
       this.#walk({ real, path: "", stat, entries });
@@ -171,7 +177,7 @@ class Scan {
   #walk(directory: { real: string; path: string; stat: FileStat; entries: readonly DirectoryEntry[] }): void {
     const { real, path, stat, entries } = directory;
     const seenAs = this.#scopeOf(path) + stat.inode;
-    if (this.#seenDirectories.has(seenAs)) return;
+    if (this.#isRepeated(this.#seenDirectories, seenAs, path)) return;
     this.#seenDirectories.add(seenAs);
     const listsEnvironments = path === ENVIRONMENTS_FOLDER && this.#role !== "overrides";
     // Ignore the timestamp of `_environments` itself. It changes whenever any environment is added or removed, but only the
@@ -207,6 +213,13 @@ class Scan {
     return isEnvironmentPath(path) ? `${path.split("/", 2)[1]}/` : "";
   }
 
+  /** Whether a path's target is listed under another name. A folder in `spec.manifests` must not lack such a file unnoticed. */
+  #isRepeated(seen: ReadonlySet<string>, seenAs: string, path: string): boolean {
+    if (seen.has(seenAs) && this.#packages.some((folder) => path.startsWith(folder)))
+      this.#ignored.push({ file: path, reason: REPEATED_LINK });
+    return seen.has(seenAs);
+  }
+
   /** Records which environments exist, and returns only the selected ones for scanning. */
   #selectedAmong(real: string, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const folders = entries.filter(
@@ -237,30 +250,16 @@ class Scan {
   #outsideTree({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
     const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);
     if (descriptor === undefined || this.#role === "overrides" || isEnvironmentPath(path)) return entries;
-    const isRendered = this.#needsPrograms(`${real}/${DESCRIPTOR_FILE}`);
+    this.#packages.push(`${path}/`);
+    const isRendered = packageNeedsPrograms(this.#fileSystem, `${real}/${DESCRIPTOR_FILE}`);
     if (isRendered === undefined || !(isRendered || this.#role === "overridden")) return entries;
-    const tree = { ...scanTree(this.#fileSystem, real), isRendered };
+    const [own, folders] = [scanTree(this.#fileSystem, real), { folder: real, boundary: this.#boundary }];
+    const tree = { ...(isRendered ? withSharedFiles(this.#fileSystem, own, folders) : own), isRendered };
     for (const [directory, { inode, changedMs }] of tree.directories)
       this.#targets.set(directory, { inode, changedMs, names: undefined });
     const key = `${path}/`;
     this.#files.set(key, { kind: "file", path: key, readPath: real, ...statOfTree(tree), warning: undefined, tree });
     return isRendered ? [descriptor] : entries;
-  }
-
-  /** Whether the descriptor's package needs Helm or kustomize. Undefined if the file is not a valid descriptor. */
-  #needsPrograms(descriptor: string): boolean | undefined {
-    try {
-      const { bytes } = this.#fileSystem.read(descriptor, MAX_FILE_BYTES);
-      // For an encrypted descriptor, decide by the field names, which SOPS leaves readable.
-      const fields = encryptedSpec(bytes);
-      if (fields !== undefined) return ["chart", "kustomize", "patches", "images"].some((name) => name in fields);
-      const parsed = parseDescriptor(bytes);
-      return parsed.kind === "valid" ? needsPrograms(parsed.descriptor) : undefined;
-    } catch (error) {
-      // Ignore the error here. It is reported when the descriptor is loaded.
-      if (error instanceof FileError) return undefined;
-      throw error;
-    }
   }
 
   #visitDirectory(name: string, { real, path }: Place): void {
@@ -356,7 +355,7 @@ class Scan {
     const rule = ruleFor(basename(place.path));
     if (rule.kind === "ignored") this.#ignored.push({ file: place.path, reason: rule.reason });
     const seenAs = this.#scopeOf(place.path) + place.real;
-    if (rule.kind !== "manifest" || this.#seenFiles.has(seenAs)) return;
+    if (rule.kind !== "manifest" || this.#isRepeated(this.#seenFiles, seenAs, place.path)) return;
     this.#seenFiles.add(seenAs);
     this.#watchEntry(place.real);
     this.#addFile(place, stat, rule.warning);

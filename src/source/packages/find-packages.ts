@@ -3,14 +3,23 @@ import type { ManifestSnapshot, Origin, Problem, SourceFile } from "../../manife
 import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { digestOf } from "../../object/index.ts";
-import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
+import { DESCRIPTOR_FILE, isDescriptorPath, REPEATED_LINK } from "../directory/file-rules.ts";
 import { FileError } from "../directory/file-system.ts";
-import { isTree, type PackageFiles } from "../directory/package-tree.ts";
+import { isTree, type LoadedTree, type PackageFiles } from "../directory/package-tree.ts";
 import type { ValuesLayer } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
-import { unusablePaths } from "./named-paths.ts";
+import { readKustomization } from "./kustomization-files.ts";
+import {
+  describeKustomization,
+  isSharedPath,
+  kustomizationIn,
+  manifestsBelow,
+  pathInPackage,
+  unusablePaths,
+} from "./named-paths.ts";
+import { describeUnreadManifest, unreadManifests } from "./unread-manifests.ts";
 
 /** A package folder, with the result of reading its files. */
 export type FoundPackage = ValidPackage | InvalidPackage;
@@ -25,8 +34,13 @@ export interface ValidPackage extends InputDigests {
   readonly annotations?: DescriptorAnnotations;
   /** The manifest files that the descriptor lists, in the listed order. */
   readonly files: readonly SourceFile[];
-  /** All files of the package. Set only if Helm or kustomize renders the package; {@link files} is then empty. */
+  /**
+   * All files of the package, and the shared files that its kustomization reads, whose paths start with `../`. Set only if
+   * Helm or kustomize renders the package; {@link files} is then empty.
+   */
   readonly tree?: PackageFiles;
+  /** The manifests in the package's folder that nothing reads. `isCertain` is false if another environment may read them. */
+  readonly unread?: { readonly paths: readonly string[]; readonly isCertain: boolean };
   /**
    * The chart values that come from `valuesFrom` (`clusterLayers`) and from overrides (`overrideLayers`). Only used to show
    * each value's source.
@@ -139,7 +153,15 @@ function packageIn(
   const found = isTreeNeeded
     ? packageOfTree(snapshot, folder, { ...parsed, descriptor })
     : packageOfManifests(snapshot, folder, { ...parsed, descriptor, file });
-  return withAnnotations(found, (key) => parsed.lineOf(["metadata", "annotations", key]));
+  const lineOf = (key: string): number => parsed.lineOf(["metadata", "annotations", key]);
+  return withAnnotations(withUnread(found, snapshot, parsed.descriptor), lineOf);
+}
+
+function withUnread(found: FoundPackage, snapshot: ManifestSnapshot, written: Descriptor): FoundPackage {
+  if (found.kind === "invalid" || found.descriptor.spec.mode === "Unmanaged") return found;
+  const paths = unreadManifests(snapshot, found.folder, [written, found.descriptor]);
+  const { available = [], selected = [] } = snapshot.environments ?? {};
+  return paths.length === 0 ? found : { ...found, unread: { paths, isCertain: available.length <= selected.length } };
 }
 
 function withAnnotations(found: FoundPackage, lineOf: (key: string) => number): FoundPackage {
@@ -160,8 +182,8 @@ function packageOfManifests(
   const problems: Problem[] = [];
   const written = descriptor.spec.mode === "Unmanaged" ? [] : (descriptor.spec.manifests ?? []);
   for (const [at, path] of written.entries()) {
-    const named = namedFile(snapshot, { folder, descriptor: file }, path);
-    if (typeof named !== "string") files.add(named);
+    const named = namedFiles(snapshot, { folder, descriptor: file, spec: descriptor.spec }, path);
+    if (typeof named !== "string") for (const each of named) files.add(each);
     else
       problems.push(
         packageProblem(folder, {
@@ -179,7 +201,10 @@ function packageOfManifests(
  * Caches each package's digests, keyed by its file tree, so that an edit to one package does not cause the digests of all
  * others to be recomputed.
  */
-const lastDigests = new WeakMap<SourceFile, { readonly descriptor: Descriptor; readonly digests: InputDigests }>();
+const lastDigests = new WeakMap<
+  SourceFile,
+  { readonly descriptor: Descriptor; readonly tree: PackageFiles; readonly digests: InputDigests }
+>();
 
 function packageOfTree(
   { nested }: ManifestSnapshot,
@@ -193,20 +218,44 @@ function packageOfTree(
     packageProblem(folder, { message: "the package's files are still being written" }),
   ]);
   if (!isTree(entry)) return unsettled;
-  const tree = new Map([...entry.members].filter(([path]) => path !== DESCRIPTOR_FILE));
-  const problems = unusablePaths(descriptor, tree).map(({ field, message }) =>
+  const own = new Map([...entry.members].filter(([path]) => path !== DESCRIPTOR_FILE && !isSharedPath(path)));
+  const problems = unusablePaths(descriptor, own).map(({ field, message }) =>
     packageProblem(folder, { line: lineOf(field), message }),
   );
   if (problems.length > 0) return invalid(folder, name, problems);
   try {
-    const known = lastDigests.get(entry);
-    const digests = known?.descriptor === descriptor ? known.digests : digestsOfTree(descriptor, tree);
-    lastDigests.set(entry, { descriptor, digests });
+    const last = lastDigests.get(entry);
+    const known = last?.descriptor === descriptor ? last : undefined;
+    const tree = known?.tree ?? withSharedMembers(own, entry, descriptor);
+    if (typeof tree === "string") return invalid(folder, name, [packageProblem(folder, { message: tree })]);
+    const digests = known?.digests ?? digestsOfTree(descriptor, tree);
+    lastDigests.set(entry, { descriptor, tree, digests });
     return { kind: "valid", name, folder, ...digests, descriptor, files: [], tree };
   } catch (error) {
     if (!(error instanceof FileError)) throw error;
     return unsettled;
   }
+}
+
+/**
+ * Adds the shared files that the descriptor's kustomization reads, or returns why one of its paths cannot be used.
+ *
+ * @throws FileError if a file has changed since the scan
+ */
+function withSharedMembers(
+  own: PackageFiles,
+  { members, shared }: LoadedTree,
+  { spec }: Descriptor,
+): PackageFiles | string {
+  const root = spec.kustomize === undefined ? undefined : kustomizationIn(own, spec.kustomize);
+  if (root === undefined || shared === undefined) return own;
+  if (shared.refused.size === 0 && ![...members.keys()].some(isSharedPath)) return own;
+  const { files, errors } = readKustomization(members, root, shared.refused);
+  if (errors[0] instanceof FileError) throw errors[0];
+  return (
+    errors[0]?.message ??
+    new Map([...members].filter(([path]) => own.has(path) || (isSharedPath(path) && files.has(path))))
+  );
 }
 
 function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file: SourceFile | undefined): string {
@@ -222,10 +271,44 @@ function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestS
   return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
 }
 
+/** A package of plain manifests, with the file and the `spec` of its descriptor. */
+interface ManifestsPackage {
+  readonly folder: string;
+  readonly descriptor: SourceFile;
+  readonly spec: Descriptor["spec"];
+}
+
+/** Looks up a file or folder in `spec.manifests`. Returns its manifests, or a message that says why it cannot be used. */
+function namedFiles(
+  snapshot: ManifestSnapshot,
+  found: ManifestsPackage,
+  written: string,
+): readonly SourceFile[] | string {
+  const { folder, spec } = found;
+  const named = namedFile(snapshot, found, written);
+  const path = pathInPackage(written);
+  if (typeof named !== "string") return [named];
+  if (path === undefined) return named;
+  const links = snapshot.ignored.flatMap(({ file, reason }) => (reason === REPEATED_LINK ? file : []));
+  const all = [...(snapshot.nested?.keys() ?? []), ...links].filter(
+    (each) => isInFolder(each, folder) && !each.endsWith("/"),
+  );
+  const paths = manifestsBelow(
+    spec,
+    path,
+    all.map((each) => each.slice(folder.length + 1)),
+  );
+  if (paths.length === 0) return path === "." ? "has no manifests: add one" : named;
+  const files = paths.map((each) => namedFile(snapshot, found, each));
+  const failed = files.findIndex((each) => typeof each === "string");
+  if (failed < 0) return files.filter((each) => typeof each !== "string");
+  return describeKustomization(paths) ?? `includes ${paths[failed]}, which ${files[failed]}`;
+}
+
 /** Looks up a manifest file that a descriptor lists. Returns the file, or a message that says why it cannot be used. */
 function namedFile(
   { nested, ignored }: ManifestSnapshot,
-  { folder, descriptor }: { readonly folder: string; readonly descriptor: SourceFile },
+  { folder, descriptor }: ManifestsPackage,
   written: string,
 ): SourceFile | string {
   if (/^[a-z]+:\/\//i.test(written)) return "is a URL: download the file into the package's folder";
@@ -235,8 +318,10 @@ function namedFile(
   const file = nested?.get(path);
   if (file === undefined) {
     const reason = ignored.find((each) => each.file === path)?.reason;
+    if (reason === REPEATED_LINK)
+      return "is a link to a file or folder that is also read elsewhere: replace it by a copy";
     return reason === undefined
-      ? `is not a file in ${folder}/: add it, or correct the name`
+      ? `is not a file in ${folder}/, nor a folder with manifests: add it, or correct the name`
       : `is not read (${reason}): rename it`;
   }
   if (file === descriptor) return "is the descriptor itself: remove it from the list";
@@ -245,9 +330,7 @@ function namedFile(
     !isInFolder(unversioned(file.realPath), posix.dirname(unversioned(descriptor.realPath ?? "")))
   )
     return "is a link that leaves the package: copy the file into its folder";
-  return file.objects.length + file.problems.length === 0
-    ? "has no objects: restore it, or remove it from the list"
-    : file;
+  return file.objects.length + file.problems.length === 0 ? "has no objects: restore it, or remove it" : file;
 }
 
 /**
@@ -267,6 +350,12 @@ function withoutTwin(found: FoundPackage, all: readonly FoundPackage[]): FoundPa
 
 function invalid(folder: string, name: string | undefined, problems: readonly Problem[]): InvalidPackage {
   return { kind: "invalid", name, folder, input: digestOf(problems.map(({ key }) => key)), problems };
+}
+
+/** Warns of the first few manifests in a package that no environment reads. `lint` checks all environments, and lists all. */
+export function unreadWarnings(found: FoundPackage | undefined): readonly string[] {
+  if (found?.kind !== "valid" || found.unread?.isCertain !== true) return [];
+  return found.unread.paths.slice(0, 5).map((path) => describeUnreadManifest(found.folder, path, found.descriptor));
 }
 
 /** Builds a problem for a package. Its location is the package's descriptor file. */

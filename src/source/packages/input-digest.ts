@@ -12,7 +12,7 @@ import { chartFolder, HELMIGNORE, isStrayFile } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
-import { kustomizationIn } from "./named-paths.ts";
+import { kustomizationIn, manifestPaths } from "./named-paths.ts";
 
 /** The two digests of a package's files. */
 export interface InputDigests {
@@ -91,7 +91,7 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitt
     name: metadata.name,
     namespace: metadata.namespace,
     source:
-      spec.manifests?.map(parsed) ??
+      manifestPaths(spec, tree)?.map(parsed) ??
       (spec.chart === undefined ? kustomizationOf(spec, tree) : chartOf(spec, tree, isOmitted)),
     values: chartValues({ descriptor, tree }),
     patches: (spec.patches ?? []).map(({ patch, path = "", ...rest }) => [

@@ -1,9 +1,9 @@
 import { posix } from "node:path";
-import { KeelsonError } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { readDocuments, readValues } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
-import type { PackageFiles } from "../directory/package-tree.ts";
-import { kustomizationIn, pathInPackage } from "./named-paths.ts";
+import type { PackageFile } from "../directory/package-tree.ts";
+import { isSharedPath, kustomizationIn, pathInPackage } from "./named-paths.ts";
 
 /** Paths that kustomize would download or clone. */
 const REMOTE = /^(?:[a-z][a-z0-9+.-]*:\/\/|git::|[\w.-]+@[\w.-]+[:/]|github\.com[:/])/i;
@@ -20,53 +20,165 @@ const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFile
 /** How kustomize reads a file: parsed as YAML, or as raw text, which is how generators read their files. */
 export type Reading = "yaml" | "text";
 
+/** The files that a kustomization may name, by their path relative to the package's folder. */
+interface FileLookup {
+  get(path: string): Pick<PackageFile, "size" | "derive"> | undefined;
+  has(path: string): boolean;
+  keys(): Iterable<string>;
+}
+
+/** The result of following a kustomization's paths. */
+export interface KustomizationReads {
+  readonly files: ReadonlyMap<string, Reading>;
+  /** The files that are listed as resources. */
+  readonly resources: ReadonlySet<string>;
+  /** Whether a kustomization names a file outside its own folder, which kustomize rejects by default. */
+  readonly leavesFolder: boolean;
+  readonly errors: readonly KeelsonError[];
+}
+
 /**
  * The files that kustomize reads for a kustomization file. Every path is checked before kustomize runs, because kustomize
- * itself would download remote paths and follow `../` out of the package.
+ * itself would download remote paths and follow `../` out of the source.
  *
- * @throws KeelsonError for a path that is remote, missing, empty or outside the package
+ * @throws KeelsonError for a path that is remote, missing, empty or not among the files
  */
-export function kustomizationFiles(tree: PackageFiles, root: string): ReadonlyMap<string, Reading> {
-  const files = new Map<string, Reading>();
-  const seen = new Set<string>();
-  const add = (path: string, reading: Reading): void =>
-    void files.set(path, files.get(path) === "text" ? "text" : reading);
-  const visit = (file: string, isPlugin: boolean): void => {
-    if (seen.has(`${isPlugin} ${file}`)) return;
-    seen.add(`${isPlugin} ${file}`);
-    add(file, "yaml");
-    const kustomization = readValues(tree.get(file)?.derive(copyOf) ?? "", file);
-    if (Object.keys(kustomization ?? {}).length === 0) throw rejected(file, "it is empty: restore it");
-    if (valuesAt(kustomization, "helmCharts").length > 0)
-      throw rejected(file, "helmCharts is not supported: use spec.chart with spec.patches");
-    for (const field of PATH_FIELDS)
-      for (const written of pathsAt(kustomization, field))
-        follow({ file, field, written }, isPlugin || PLUGINS.includes(field));
-  };
-  const follow = (reference: Reference, isPlugin: boolean): void => {
-    const { written } = reference;
-    const isInline = !REMOTE.test(written) && valuesIn(written).some((value) => fieldOf(value, "kind") !== undefined);
-    const path = isInline ? undefined : resolveReference(tree, reference);
-    const nested = path === undefined ? undefined : kustomizationIn(tree, path);
-    if (nested === undefined) read(reference, path, isPlugin);
-    else visit(nested, isPlugin);
-  };
-  const read = ({ file, field, written }: Reference, path: string | undefined, isPlugin: boolean): void => {
-    if (path !== undefined) add(path, field.includes("Generator") ? "text" : "yaml");
-    // A kustomize plugin's configuration may refer to files. Those paths are relative to whichever kustomization uses the
-    // plugin, so they cannot be resolved here. To be safe, assume that kustomize reads every file of the package.
-    if (isPlugin && namesFiles(file, path === undefined ? written : (tree.get(path)?.derive(copyOf) ?? "")))
-      for (const each of tree.keys()) add(each, "text");
-  };
-  visit(root, false);
+export function kustomizationFiles(tree: FileLookup, root: string): ReadonlyMap<string, Reading> {
+  const { files, errors } = readKustomization(tree, root);
+  if (errors[0] !== undefined) throw errors[0];
   return files;
 }
 
-function namesFiles(file: string, configuration: string | Uint8Array): boolean {
-  const paths = PLUGIN_PATH_FIELDS.flatMap((field) => pathsAt(valuesIn(configuration), field));
-  if (paths.some((path) => REMOTE.test(path)))
-    throw rejected(file, "a generator or transformer names a file that is remote: copy it into the package");
-  return paths.length > 0;
+/**
+ * Like {@link kustomizationFiles}, but collects the errors and goes on with the other paths.
+ *
+ * @param refused why paths outside the package are not in `tree`
+ */
+export function readKustomization(
+  tree: FileLookup,
+  root: string,
+  refused: ReadonlyMap<string, string> = new Map(),
+): KustomizationReads {
+  const walk = new Walk(tree, refused);
+  walk.visit(root, undefined);
+  const { files, resources, leavesFolder, errors, unchecked } = walk;
+  return { files, resources, leavesFolder, errors: leavesFolder ? [...errors, ...unchecked] : errors };
+}
+
+class Walk {
+  readonly files: Map<string, Reading> = new Map();
+  readonly resources: Set<string> = new Set();
+  readonly errors: KeelsonError[] = [];
+  /** Paths that only kustomize's own restriction keeps inside the workspace. They are errors if it must be lifted. */
+  readonly unchecked: KeelsonError[] = [];
+  leavesFolder = false;
+  readonly #seen: Set<string> = new Set();
+  readonly #tree: FileLookup;
+  readonly #refused: ReadonlyMap<string, string>;
+
+  constructor(tree: FileLookup, refused: ReadonlyMap<string, string>) {
+    [this.#tree, this.#refused] = [tree, refused];
+  }
+
+  /** @param user the kustomization that uses this one's output as the configuration of plugins, if any */
+  visit(file: string, user: string | undefined): void {
+    if (this.#seen.has(`${user} ${file}`)) return;
+    this.#seen.add(`${user} ${file}`);
+    this.#add(file, "yaml");
+    this.#attempt(() => {
+      const kustomization = readValues(this.#tree.get(file)?.derive(copyOf) ?? "", file);
+      if (Object.keys(kustomization ?? {}).length === 0) throw rejected(file, "it is empty: restore it");
+      if (valuesAt(kustomization, "helmCharts").length > 0)
+        throw rejected(file, "helmCharts is not supported: use spec.chart with spec.patches");
+      for (const field of PATH_FIELDS)
+        for (const written of pathsAt(kustomization, field))
+          this.#attempt(() => this.#follow({ file, field, written }, PLUGINS.includes(field) ? file : user));
+    });
+  }
+
+  #follow(reference: Reference, user: string | undefined): void {
+    const { file, field, written } = reference;
+    if (isInline(written)) {
+      // kustomize takes the text for a path if it is not a valid object.
+      if (pathInPackage(written) === undefined) this.unchecked.push(uncheckable(file, field));
+      if (user !== undefined) this.#readPlugin(file, written, user);
+      return;
+    }
+    const path = this.#resolve(reference);
+    const nested = kustomizationIn(this.#tree, path);
+    if (nested !== undefined) {
+      // A kustomization that builds a plugin's configuration could patch any path into it.
+      if (user !== undefined) this.unchecked.push(uncheckable(file, field));
+      this.visit(nested, user);
+      return;
+    }
+    this.#add(path, field.includes("Generator") ? "text" : "yaml");
+    if (field === "resources") this.resources.add(path);
+    this.leavesFolder ||= pathInPackage(written) === undefined;
+    if (user !== undefined) this.#readPlugin(file, this.#tree.get(path)?.derive(copyOf) ?? "", user);
+  }
+
+  /** The paths in a plugin's configuration are relative to the kustomization that uses the plugin. */
+  #readPlugin(file: string, configuration: string | Uint8Array, user: string): void {
+    const values = valuesIn(configuration);
+    const paths = pluginPaths(values);
+    if (paths.some((path) => REMOTE.test(path)))
+      throw rejected(file, "a generator or transformer names a file that is remote: copy it into the package");
+    // Patches may change these paths. To be safe, assume that kustomize reads every file of the package.
+    if (PLUGIN_PATH_FIELDS.some((field) => pathsAt(values, field).length > 0))
+      for (const each of this.#tree.keys()) if (!isSharedPath(each)) this.#add(each, "text");
+    for (const written of paths) {
+      const path = posix.join(posix.dirname(user), written);
+      if (!posix.isAbsolute(written) && this.#tree.has(path)) {
+        if (isSharedPath(path)) this.#add(path, "text");
+        this.leavesFolder ||= pathInPackage(written) === undefined;
+      } else if (pathInPackage(written) === undefined) this.unchecked.push(uncheckable(file, JSON.stringify(written)));
+    }
+  }
+
+  #resolve({ file, field, written }: Reference): string {
+    const invalid = (why: string): KeelsonError =>
+      rejected(file, `${field}: ${JSON.stringify(written.replace(/\/\/[^/]*@/, "//***@"))} ${why}`);
+    if (REMOTE.test(written)) throw invalid("is remote: copy it into the package, for example with kustomize localize");
+    if (posix.isAbsolute(written)) throw invalid("is not inside the package: use a relative path");
+    const path = posix.join(posix.dirname(file), written, ".");
+    if (!this.#tree.has(path) && kustomizationIn(this.#tree, path) === undefined) {
+      const refusal = this.#refused.get(path) ?? this.#refused.get(kustomizationIn(this.#refused, path) ?? path);
+      const place = isSharedPath(path) ? "source" : "package";
+      throw invalid(refusal ?? `is neither a file nor a folder with a kustomization in the ${place}`);
+    }
+    if (this.#tree.get(path)?.size === 0 && !field.includes("Generator"))
+      throw invalid("is empty: restore it, or remove it from the list");
+    return path;
+  }
+
+  #add(path: string, reading: Reading): void {
+    this.files.set(path, this.files.get(path) === "text" ? "text" : reading);
+  }
+
+  #attempt(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      if (!isKeelsonError(error)) throw error;
+      this.errors.push(error);
+    }
+  }
+}
+
+function isInline(written: string): boolean {
+  if (!written.includes(":") || REMOTE.test(written)) return false;
+  return valuesIn(written).some((value) => fieldOf(value, "kind") !== undefined);
+}
+
+function pluginPaths(values: readonly unknown[]): readonly string[] {
+  if (values.length === 0) return [];
+  return [...PLUGIN_PATH_FIELDS.flatMap((field) => pathsAt(values, field)), ...pluginPaths(valuesAt(values, "items"))];
+}
+
+function uncheckable(file: string, what: string): KeelsonError {
+  const why = "may read any file, because a kustomization names a file outside its folder";
+  return rejected(file, `${what} ${why}: name existing files, or share a folder with a kustomization instead`);
 }
 
 function copyOf(bytes: Uint8Array): Uint8Array {
@@ -82,19 +194,6 @@ interface Reference {
   readonly file: string;
   readonly field: string;
   readonly written: string;
-}
-
-function resolveReference(tree: PackageFiles, { file, field, written }: Reference): string {
-  const invalid = (why: string): KeelsonError =>
-    rejected(file, `${field}: ${JSON.stringify(written.replace(/\/\/[^/]*@/, "//***@"))} ${why}`);
-  if (REMOTE.test(written)) throw invalid("is remote: copy it into the package, for example with kustomize localize");
-  const path = pathInPackage(written, posix.dirname(file));
-  if (path === undefined) throw invalid("is not inside the package: copy it into the package's folder");
-  if (!tree.has(path) && kustomizationIn(tree, path) === undefined)
-    throw invalid("is neither a file nor a folder with a kustomization in the package");
-  if (tree.get(path)?.size === 0 && !field.includes("Generator"))
-    throw invalid("is empty: restore it, or remove it from the list");
-  return path;
 }
 
 function rejected(file: string, why: string): KeelsonError {
@@ -127,7 +226,7 @@ function valuesAt(value: unknown, field: string): readonly unknown[] {
     .reduce<readonly unknown[]>(
       (values, step) =>
         values.flatMap((each) =>
-          Object.entries(each ?? {}).flatMap(([key, part]) => (key.toLowerCase() === step ? part : [])),
+          Object.entries(each ?? {}).flatMap(([key, part]) => (key.toUpperCase().toLowerCase() === step ? part : [])),
         ),
       [value].flat(),
     );

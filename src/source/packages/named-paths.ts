@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { DESCRIPTOR_FILE, ruleFor } from "../directory/file-rules.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import type { Descriptor } from "./descriptor.ts";
 
@@ -10,23 +11,67 @@ const KUSTOMIZATIONS = ["kustomization.yaml", "kustomization.yml", "Kustomizatio
  */
 export function pathInPackage(written: string, from = "."): string | undefined {
   const path = posix.join(from, written, ".");
-  return posix.isAbsolute(written) || `${path}/`.startsWith("../") ? undefined : path;
+  return posix.isAbsolute(written) || isSharedPath(path) ? undefined : path;
+}
+
+/** Whether a normalised path, relative to a package's folder, is outside that folder. */
+export function isSharedPath(path: string): boolean {
+  return `${path}/`.startsWith("../");
+}
+
+/** Whether a file has one of the names that kustomize looks for in a folder. */
+export function isKustomizationPath(path: string): boolean {
+  return KUSTOMIZATIONS.includes(posix.basename(path));
 }
 
 /** The path of a folder's kustomization file, if it has one. */
-export function kustomizationIn(files: PackageFiles, folder: string): string | undefined {
+export function kustomizationIn(files: Pick<PackageFiles, "has">, folder: string): string | undefined {
   return KUSTOMIZATIONS.map((name) => posix.join(folder, name)).find((path) => files.has(path));
 }
 
+/** Whether a descriptor names a file, or a folder that contains it. Its kustomization is not considered. */
+export function isNamedBy({ spec }: Descriptor, path: string): boolean {
+  const written = [spec.chart ?? [], spec.manifests ?? [], spec.valuesFiles ?? [], patchFiles(spec)].flat();
+  return written.map((each) => pathInPackage(each)).some((each) => each === "." || `${path}/`.startsWith(`${each}/`));
+}
+
 /** The values files and chart archives that are in a chart package's folder, but that the descriptor does not refer to. */
-export function unreadFiles({ spec }: Descriptor, files: PackageFiles): readonly string[] {
-  if (spec.chart === undefined) return [];
-  const written = [spec.chart, ...(spec.valuesFiles ?? []), ...(spec.patches ?? []).flatMap(({ path }) => path ?? [])];
-  const named = written.map((path) => pathInPackage(path));
-  const isRead = (path: string): boolean => named.some((each) => each === "." || `${path}/`.startsWith(`${each}/`));
+export function unreadFiles(descriptor: Descriptor, files: PackageFiles): readonly string[] {
+  if (descriptor.spec.chart === undefined) return [];
   return [...files.keys()].filter(
-    (path) => /(?:values[^/]*\.(?:ya?ml|json)|\.tgz|\.tar\.gz)$/i.test(path) && !isRead(path),
+    (path) => /(?:values[^/]*\.(?:ya?ml|json)|\.tgz|\.tar\.gz)$/i.test(path) && !isNamedBy(descriptor, path),
   );
+}
+
+/**
+ * The files that a folder in `spec.manifests` stands for: those of `paths` that are below it, at any depth, except the
+ * descriptor and its patches. All paths are normalised and relative to the package's folder.
+ */
+export function manifestsBelow(spec: Descriptor["spec"], folder: string, paths: readonly string[]): readonly string[] {
+  const others = [DESCRIPTOR_FILE, ...patchFiles(spec).map((path) => pathInPackage(path))];
+  return paths.filter((path) => (folder === "." || path.startsWith(`${folder}/`)) && !others.includes(path)).sort();
+}
+
+/** `spec.manifests`, with each folder replaced by its manifests. */
+export function manifestPaths(spec: Descriptor["spec"], files: PackageFiles): readonly string[] | undefined {
+  return spec.manifests?.flatMap((written) => {
+    const path = posix.join(written, ".");
+    return files.has(path) ? path : manifestsBelow(spec, path, treeManifests(files));
+  });
+}
+
+/** An error if a folder's files include a kustomization, whose patches would be applied as if they were objects. */
+export function describeKustomization(paths: readonly string[]): string | undefined {
+  const found = paths.find(isKustomizationPath);
+  return found && `has the kustomization ${found}: use spec.kustomize, or name the files one by one`;
+}
+
+function treeManifests(files: PackageFiles): readonly string[] {
+  return [...files.keys()].filter((path) => !isSharedPath(path) && ruleFor(posix.basename(path)).kind === "manifest");
+}
+
+function patchFiles({ patches = [] }: Descriptor["spec"]): readonly string[] {
+  return patches.flatMap(({ path }) => path ?? []);
 }
 
 /** Checks the paths in a descriptor. Returns the field and an error message for each path that cannot be used. */
@@ -45,10 +90,18 @@ export function unusablePaths(
   };
   const kustomization = (path: string): string | undefined =>
     kustomizationIn(files, path) === undefined ? "is not a folder with a kustomization.yaml" : undefined;
+  const manifests = (path: string): string | undefined => {
+    const inside = manifestsBelow(spec, path, treeManifests(files));
+    const empty = inside.find((each) => files.get(each)?.size === 0);
+    if (files.has(path)) return file(path);
+    if (inside.length === 0)
+      return "is not a file in the package, nor a folder with manifests: add it, or correct the name";
+    return describeKustomization(inside) ?? (empty && `has the empty file ${empty}: restore it, or remove it`);
+  };
   const named = [
     { field: ["chart"], written: spec.chart?.startsWith("oci://") ? undefined : spec.chart, check: chart },
     { field: ["kustomize"], written: spec.kustomize, check: kustomization },
-    ...(spec.manifests ?? []).map((written, at) => ({ field: ["manifests", at], written, check: file })),
+    ...(spec.manifests ?? []).map((written, at) => ({ field: ["manifests", at], written, check: manifests })),
     ...(spec.valuesFiles ?? []).map((written, at) => ({ field: ["valuesFiles", at], written, check: file })),
     ...(spec.patches ?? []).map(({ path }, at) => ({ field: ["patches", at, "path"], written: path, check: file })),
   ];

@@ -54,7 +54,7 @@ export function rejectEmptiedFiles(active: Render, { tree = new Map(), descripto
 /** The empty files that a kustomization's generators read, in the form of `RenderDetails.blank`. */
 export function blankGeneratorFiles({ folder, tree = new Map(), descriptor }: ValidPackage): readonly string[] {
   const files = filesOf(tree, descriptor.spec.kustomize, "text").filter((path) => tree.get(path)?.derive(isBlankFile));
-  return files.map((path) => posix.join(folder, path));
+  return files.map((path) => `${folder}/${path}`);
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   keptValuesOf,
   packageProblem,
   referencesOf,
+  unreadWarnings,
 } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { inputKey } from "../versions/digests.ts";
@@ -299,6 +300,7 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
 function warningsOf(active: Render | undefined, { record, situation, warning }: PackageState): readonly string[] {
   const [{ name, run }, { now }] = [record, situation];
   const warnings = [...(active?.warnings ?? [])];
+  warnings.push(...unreadWarnings(situation.found));
   for (const object of keptValuesOf(situation.found))
     warnings.push(
       `the optional ${object} is gone, and its last values stay: restore it, or run keelson refresh ${name}`,

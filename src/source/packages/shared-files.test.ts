@@ -1,0 +1,154 @@
+import { execFileSync } from "node:child_process";
+import { rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { messageOf } from "../../errors/index.ts";
+import { documentsOf } from "../../manifest/index.ts";
+import { MODE_LABEL } from "../../object/index.ts";
+import { Renderer } from "../../render/index.ts";
+import {
+  configMap,
+  descriptor,
+  type Files,
+  folderOf,
+  inFolder,
+  LACKS_PROGRAMS,
+  PROGRAMS,
+  writeFiles,
+} from "../../render/packages.case.ts";
+import { packBundle, partName } from "../bundles/bundle.ts";
+import { readDirectory } from "../bundles/read-directory.ts";
+import { withBundles } from "../bundles/with-bundles.ts";
+import { DirectorySource, type DirectorySourceOptions } from "../directory/directory-source.ts";
+import { nodeFileSystem } from "../directory/file-system.ts";
+import { findPackages } from "./find-packages.ts";
+
+const { signal } = new AbortController();
+const load = (root: string, more: Partial<DirectorySourceOptions> = {}) =>
+  new DirectorySource({ root, settleMs: 0, ...more }).load(signal);
+const inputOf = async (root: string) => findPackages(await load(root))[0]?.input;
+const site = (kustomization: string, folder = "site"): Files =>
+  inFolder(folder, { "keelson.yaml": descriptor({ kustomize: "." }), "kustomization.yaml": kustomization });
+const BASE: Files = {
+  "base/kustomization.yaml":
+    "resources: [a.yaml]\npatches: [{path: patch.yaml, target: {name: a}}]\nconfigMapGenerator: [{name: g, envs: [g.env]}]",
+  "base/a.yaml": configMap("a"),
+  "base/patch.yaml": "- {op: add, path: /data/w, value: patched}",
+  "base/g.env": "k=1\n",
+};
+
+/** The rendered objects of the directory's package, or its error. */
+async function rendered(root: string, more: Partial<DirectorySourceOptions> = {}): Promise<unknown> {
+  const [found] = findPackages(await load(root, more));
+  if (found?.kind !== "valid") return found?.problems[0]?.message;
+  return new Renderer(PROGRAMS)
+    .render(found, {}, signal)
+    .then(({ objects }) => objects.map(({ body }) => nameAndData(JSON.parse(body))), messageOf);
+}
+
+function nameAndData(object: unknown): unknown {
+  const { metadata, data } = object as { metadata: { name: string }; data: unknown };
+  return [metadata.name, data];
+}
+
+function built(folder: string): unknown {
+  const output = execFileSync(PROGRAMS.kustomize, ["build", folder, "--load-restrictor", "LoadRestrictionsNone"]);
+  return documentsOf(output).map(nameAndData);
+}
+
+describe.skipIf(LACKS_PROGRAMS)("a kustomization with shared files", () => {
+  it.each([
+    "resources: [../../base/]\nnamePrefix: s-",
+    "resources: [../../base/a.yaml]\nconfigMapGenerator: [{name: f, files: [../../base/g.env]}]",
+    "resources: [../../base/a.yaml]\ntransformers: [../../plugin.yaml]",
+    "resources: [../site/../../base]",
+  ])("renders %j as kustomize does", async (text) => {
+    const plugin =
+      "{apiVersion: builtin, kind: PatchTransformer, metadata: {name: t}, path: ../../base/patch.yaml, target: {name: a}}";
+    const root = folderOf({ ...BASE, "plugin.yaml": plugin, ...site(text, "apps/site") });
+
+    expect(await rendered(root)).toEqual(built(join(root, "apps/site")));
+  });
+
+  it("renders from a bundle", async () => {
+    const root = folderOf({ ...BASE, ...site("resources: [../base]") });
+    const parts = packBundle(readDirectory(root).files, 1, 1_000_000);
+    const volume = folderOf(Object.fromEntries(parts.map((part, at) => [partName(at), part])));
+
+    expect(await rendered(volume, { fileSystem: withBundles(nodeFileSystem) })).toEqual(built(join(root, "site")));
+  });
+
+  it("may leave the root only as far as the boundary", async () => {
+    const boundary = folderOf({ ...BASE, ...site("resources: [../../../base]", "clusters/a/site") });
+    const root = join(boundary, "clusters/a");
+
+    expect(await rendered(root, { boundary })).toEqual(built(join(root, "site")));
+    expect(await rendered(root)).toContain('"../../../base" is outside the source');
+  });
+
+  it.each([
+    ["resources: [../missing]", "is neither a file nor a folder with a kustomization in the source"],
+    ["resources: [../base, ../base/missing.yaml]", "is neither a file nor a folder"],
+    ["resources: [../../outside.yaml]", "is outside the source"],
+    ["resources: [../escape.yaml]", "is behind a link whose target is outside the source"],
+    ["resources: [../inside/config]", "is behind a link whose target is in .git"],
+    ["configMapGenerator: [{name: a, files: [../.git/config]}]", "is in .git"],
+    ["resources: [../_environments/a/a.yaml]", "is in _environments"],
+    ["resources: [../base/a.yaml]\ntransformers: [../base]", "may read any file"],
+    ["resources: [../base/a.yaml]\ntransformers: ['{kind: List, items: [{path: /absolute}]}']", "may read any file"],
+  ])("rejects %j", async (text, message) => {
+    const closed = { ".git/config": "x", "_environments/a/a.yaml": configMap("a") };
+    const top = folderOf({ "outside.yaml": configMap("o"), ...inFolder("r", { ...BASE, ...closed, ...site(text) }) });
+    symlinkSync("../outside.yaml", join(top, "r/escape.yaml"));
+    symlinkSync(".git", join(top, "r/inside"));
+
+    expect(await rendered(join(top, "r"))).toContain(message);
+  });
+});
+
+describe("shared files", () => {
+  it("join the input, also of a source that has been scanned before", async () => {
+    const root = folderOf({ ...BASE, ...site("resources: [../base]") });
+    const source = new DirectorySource({ root, settleMs: 0 });
+    const foundWith = async (files: Files) => {
+      writeFiles(root, files);
+      return findPackages(await source.scanNow(signal))[0];
+    };
+    const first = await foundWith({});
+
+    expect(
+      (await foundWith({ "base/unused.yaml": configMap("u"), "base/a.yaml": `${configMap("a")}# note` }))?.input,
+    ).toBe(first?.input);
+    expect(await foundWith({ "base/g.env": "k=22\n" })).toMatchObject({
+      kind: "valid",
+      input: expect.not.stringContaining(first?.input ?? ""),
+    });
+    rmSync(join(root, "base/a.yaml"));
+    expect(await foundWith({})).toMatchObject({ kind: "invalid" });
+  });
+
+  it("of a kustomization that is not selected change nothing", async () => {
+    const files = { ...site("resources: [a.yaml]"), "site/a.yaml": configMap("a") };
+    const other = { "site/other/kustomization.yaml": "resources: [../../base, ../../../outside]" };
+
+    expect(await inputOf(folderOf({ ...files, ...other, ...BASE }))).toBe(await inputOf(folderOf(files)));
+  });
+
+  it("are not reported as skipped, but keep labelled objects and the errors that may hide them", async () => {
+    const labelled = (name: string, key: string) =>
+      configMap(name).replace("annotations: {}", `labels: {${key}: Reconcile}`);
+    const root = folderOf({
+      ...BASE,
+      ...site("resources: [../base, ../labelled.yaml, ../broken.yaml]"),
+      "labelled.yaml": labelled("plain", MODE_LABEL) + labelled("typo", `${MODE_LABEL}s`) + configMap("shared"),
+      "broken.yaml": "a: [",
+      "unused.yaml": configMap("unused"),
+    });
+
+    const { objects, problems, ignored } = await load(root);
+
+    expect(objects.map(({ name }) => name)).toEqual(["plain", "typo", "p", "unused"]);
+    expect(problems.map(({ file }) => file)).toEqual(["broken.yaml"]);
+    expect(ignored).toEqual([]);
+  });
+});
