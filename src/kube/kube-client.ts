@@ -206,6 +206,8 @@ export interface ClientObserver {
     readonly ms: number;
     /** True if the request ended because the caller's signal fired. */
     readonly isAborted: boolean;
+    /** True if only this request's connection has failed: watches are still open, so the API server is not down. */
+    readonly isIsolated?: boolean;
   }) => void;
   /**
    * Called when a watch ends and will be restarted, but not when it is aborted. `reason` is `ended` for a normal end,

@@ -67,6 +67,7 @@ const MAX_INTERNAL_ERRORS = 3;
 /** Adds credentials and retries to the transport, and turns error responses into errors. */
 export class Requester {
   readonly #options: RequesterOptions;
+  readonly #openWatches: Set<WireStream> = new Set();
 
   constructor(options: RequesterOptions) {
     this.#options = options;
@@ -106,7 +107,14 @@ export class Requester {
     const stream = await this.#authorized(call, (headers, context) =>
       this.#observed(call, () => transport.open(this.#wire(call, { headers, context, deadline, pool: "watch" }))),
     );
-    if (stream.status < 400) return stream;
+    if (stream.status < 400) {
+      this.#openWatches.add(stream);
+      const release = (): void => {
+        this.#openWatches.delete(stream);
+        stream.release();
+      };
+      return { ...stream, release };
+    }
     try {
       throw this.#refusal(call, { ...stream, text: await readText(stream.body) });
     } finally {
@@ -144,20 +152,24 @@ export class Requester {
   async #observed<A extends { readonly status: number }>(call: ApiCall, send: () => Promise<A>): Promise<A> {
     const { clock, observer, identity } = this.#options;
     const start = clock.monotonic();
-    const report = (code: number): void =>
+    const report = (code: number, isIsolated = false): void =>
       observer.onRequest?.({
         verb: call.verb,
         resource: call.resource,
         code,
         ms: clock.monotonic() - start,
         isAborted: call.signal?.aborted === true,
+        isIsolated,
       });
     try {
       const answer = await send();
       report(answer.status);
       return answer;
     } catch (error) {
-      report(0);
+      // A request that was sent and then timed out is different: the watches of a frozen server stay open too.
+      const isBroken =
+        error instanceof ConnectionFailure && (error.point === "before-sending" || error.code !== "Timeout");
+      report(0, isBroken && this.#openWatches.size > 0);
       // The CA may have been rotated, so reload the certificate files before the next attempt.
       if (error instanceof ConnectionFailure && isTrustFailure(error.cause)) identity.expire();
       throw error;

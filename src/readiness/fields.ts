@@ -59,3 +59,20 @@ export function generationIn(value: unknown): number | undefined {
   if (typeof value === "number") return value;
   return typeof value === "string" && /^\d{1,15}$/.test(value) ? Number(value) : undefined;
 }
+
+/** The `lastTransitionTime` of a condition, in milliseconds since the epoch. */
+export function changedAt(object: KubeObject, type: string): number | undefined {
+  const found = listOf(pathOf(object, "status", "conditions")).find((each) => textOf(each, "type") === type);
+  return timeOf(pathOf(found, "lastTransitionTime"));
+}
+
+/** A list field; empty if it is absent. */
+export function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+/** A timestamp in milliseconds since the epoch; undefined if it is absent or invalid. */
+export function timeOf(text: unknown): number | undefined {
+  const time = typeof text === "string" ? Date.parse(text) : Number.NaN;
+  return Number.isNaN(time) ? undefined : time;
+}

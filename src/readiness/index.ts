@@ -13,6 +13,7 @@
  */
 
 export { conditionOf } from "./fields.ts";
+export { mountsCniDirectory, type NodeFacts, nodeFacts, usesHostNetwork } from "./node-facts.ts";
 export {
   lostSince,
   type PodCounts,

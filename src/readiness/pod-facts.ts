@@ -1,6 +1,6 @@
 // Reduces a workload and its Pods to the fields needed for automatic rollback and for dependency checks. Pure.
 import { isJsonObject, type KubeObject } from "../object/index.ts";
-import { conditionOf, numberOf, pathOf, section, textOf } from "./fields.ts";
+import { changedAt, conditionOf, listOf, numberOf, pathOf, section, textOf, timeOf } from "./fields.ts";
 
 /** The Pod counts in the status of a Deployment, DaemonSet or StatefulSet. */
 export interface PodCounts {
@@ -126,7 +126,7 @@ export function podFacts(pod: KubeObject): PodFacts {
     node: textOf(pod, "spec", "nodeName") || intendedNode(pod),
     isReady,
     createdAt,
-    wasNeverReady: !isReady && (readyChangedAt(pod) ?? startedAt) <= startedAt + SAME_MOMENT_MS,
+    wasNeverReady: !isReady && (changedAt(pod, "Ready") ?? startedAt) <= startedAt + SAME_MOMENT_MS,
     ...(deletedAt !== undefined && { deletedAt }),
     ...(crash && { crash }),
   };
@@ -137,7 +137,7 @@ export function podFacts(pod: KubeObject): PodFacts {
  * the Node's kubelet is still reporting.
  */
 export function lostSince(node: KubeObject): number | undefined {
-  return conditionOf(node, "Ready").status === "Unknown" ? (readyChangedAt(node) ?? 0) : undefined;
+  return conditionOf(node, "Ready").status === "Unknown" ? (changedAt(node, "Ready") ?? 0) : undefined;
 }
 
 /**
@@ -169,18 +169,4 @@ function crashOf(container: unknown): PodFacts["crash"] {
     // Fall back to `finishedAt`, because a container that could not be started reports the Unix epoch as its start time.
     startedAt: timeOf(pathOf(end, "startedAt")) || timeOf(pathOf(end, "finishedAt")),
   };
-}
-
-function readyChangedAt(object: KubeObject): number | undefined {
-  const ready = listOf(pathOf(object, "status", "conditions")).find((each) => textOf(each, "type") === "Ready");
-  return timeOf(pathOf(ready, "lastTransitionTime"));
-}
-
-function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
-function timeOf(text: unknown): number | undefined {
-  const time = typeof text === "string" ? Date.parse(text) : Number.NaN;
-  return Number.isNaN(time) ? undefined : time;
 }

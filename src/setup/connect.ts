@@ -32,7 +32,8 @@ const UNAUTHORIZED = 401;
 
 /**
  * Tracks whether the API server responded to the last request and accepted our credentials. Rejected credentials count as
- * unhealthy, because they block Keelson just as an outage does.
+ * unhealthy, because they block Keelson just as an outage does. A connection that fails while watches are open
+ * does not count.
  */
 export class ApiHealth {
   #isAnswering = false;
@@ -95,9 +96,9 @@ export async function connect(
     maxRetryDelayMs: settings.intervalMs,
     login: { ...login, onOutput: (text) => io.log.warn("credential plugin: {text}", { text }) },
     observer: {
-      onRequest: ({ verb, resource, code, ms, isAborted }) => {
+      onRequest: ({ verb, resource, code, ms, isAborted, isIsolated }) => {
         if (isAborted) return;
-        health?.note(code);
+        if (!isIsolated) health?.note(code);
         meter?.requested(verb, pluralOf(resource), { code, ms });
       },
       onWatchEnd: (resource, reason) => meter?.watchEnded(pluralOf(resource), reason),

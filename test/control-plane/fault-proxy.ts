@@ -168,6 +168,17 @@ export class FaultProxy {
     return open.length;
   }
 
+  /** Like {@link endWatches}, for one watch. */
+  endOldestWatch(): void {
+    const [oldest] = this.#watches;
+    oldest?.end();
+  }
+
+  /** Breaks each new connection until `restore()` is called. Open ones keep working, as if kube-proxy's rules were gone. */
+  dropNew(): void {
+    this.#isDropping = true;
+  }
+
   /** Breaks all open connections, and breaks each new connection immediately, until `restore()` is called. */
   dropAll(): void {
     this.#isDropping = true;

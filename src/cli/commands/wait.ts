@@ -248,7 +248,7 @@ async function warnIfNoDaemon({ operations, settings, io, host }: BackedInvocati
  * `keelson wait` tolerates workloads that are unready only because their nodes are unreachable. Returns the unready
  * workloads, so that the caller can check them for this. Returns undefined if there is no reason to check:
  * - The add-ons are already ready.
- * - An object other than a workload is unready.
+ * - An object other than a workload is unready, or the network of a DaemonSet's nodes.
  * - Automatic rollback considers an upgrade unhealthy. The upgrade itself may have made the nodes unreachable.
  */
 function unreadyWorkloads({
@@ -257,7 +257,7 @@ function unreadyWorkloads({
   files = [],
   upgrades = [],
 }: StatusReport): readonly ObjectRef[] | undefined {
-  const unready = files.flatMap((file) => file.unready ?? []).map(({ object }) => object);
+  const unready = files.flatMap((file) => file.unready ?? []).flatMap(({ object, nodes }) => (nodes ? [] : object));
   const isComplete = unready.length > 0 && unready.length === (summary.desired ?? 0) - (summary.ready ?? 0);
   if (healthy || !isComplete || upgrades.some(({ reason }) => reason !== undefined)) return undefined;
   return unready.every(({ group }) => group === "apps") ? unready : undefined;

@@ -36,7 +36,7 @@ export function loopStatus(
   const report = statusReport({
     ...context,
     ...pinsOf(parts),
-    overview: { known: engine, memory, leader, monotonic: clock.monotonic() },
+    overview: { known: engine, memory, leader, monotonic: clock.monotonic(), network: parts.network },
     addons: pipeline.current?.addons,
     snapshot: pipeline.current?.snapshot,
     packages: pipeline.current?.packages,

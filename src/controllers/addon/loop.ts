@@ -169,6 +169,7 @@ export class AddonLoop {
     await Promise.all([
       revisions && unrecorded.begin(term, engine.desired, lag.lag !== undefined),
       applySet?.begin(engine, term.signal),
+      this.parts.network.beforeApply(term),
       this.parts.noteDirectory(term.signal),
       // Detect renamed add-ons before the first prune. That prune may have to wait until a renamed add-on is healthy.
       rollback.renames.followUpgraded(term.signal).catch((error: unknown) => this.#onFailure(error)),
@@ -227,6 +228,7 @@ export class AddonLoop {
       pipeline.hasStoreError ||
       dependencies.isUsed ||
       rollback.isUsed ||
+      this.parts.network.isUsed ||
       this.parts.stuckPods.isUsed;
     if (isUsed || records.pins.size > 0 || versions.isDue || this.#options.mode !== "daemon") this.#changed.notify();
   }
@@ -275,10 +277,11 @@ export class AddonLoop {
    * milliseconds after which it must run again even if nothing changes.
    */
   async #step(term: Term): Promise<number | undefined> {
-    const { versions, records, dependencies, rollback, stuckPods } = this.parts;
+    const { versions, records, dependencies, rollback, stuckPods, network } = this.parts;
     const packagesMs = this.#startSteps(term, this.#options.isBound !== true);
     await versions.declare();
     await this.#storeVersions(term);
+    await network.update(term);
     await dependencies.update();
     if (this.#options.prune.isPartial !== true) {
       await stuckPods.update(term);
@@ -288,7 +291,7 @@ export class AddonLoop {
     const awaitsFiles =
       (records.pins.size > 0 || this.parts.packages.removed.length > 0) &&
       this.parts.evidence.settlesAt() + AGAIN_MS > this.#ports.clock.monotonic();
-    return dependencies.isDue || rollback.isDue || stuckPods.isDue || awaitsFiles
+    return dependencies.isDue || rollback.isDue || stuckPods.isDue || network.isDue || awaitsFiles
       ? Math.min(AGAIN_MS, packagesMs ?? AGAIN_MS)
       : packagesMs;
   }

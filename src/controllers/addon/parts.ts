@@ -24,6 +24,7 @@ import { AutomaticRollback } from "./health/automatic-rollback.ts";
 import { Dependencies } from "./health/dependencies.ts";
 import { DependencyMemory } from "./health/dependency-memory.ts";
 import { FailureKeeper } from "./health/failure-keeper.ts";
+import { NetworkWatch } from "./health/network-watch.ts";
 import { PodReader } from "./health/pod-reader.ts";
 import { StuckPods } from "./health/stuck-pods.ts";
 import { liveObjects } from "./install/live-objects.ts";
@@ -65,6 +66,7 @@ export class SetParts {
   readonly dependencies: Dependencies;
   readonly rollback: AutomaticRollback;
   readonly pods: PodReader;
+  readonly network: NetworkWatch;
   readonly stuckPods: StuckPods;
   /** Undefined if no revisions are kept. */
   readonly revisions: RevisionRecorder | undefined;
@@ -133,6 +135,8 @@ export class SetParts {
     });
     this.versions = this.#buildVersions();
     this.pods = new PodReader({ client, clock, engine: this.engine, signal });
+    const facts = (): AutomaticRollback["facts"] => this.rollback.facts;
+    this.network = new NetworkWatch({ ...ports, ...this, facts, onChange }, state?.hostNetwork);
     const view = { ...ports, ...this, enforced: () => this.versions.enforced, onChange, signal };
     this.dependencies = new Dependencies(
       { ...view, memory: this.#order, store: revisions?.limit ? this.store : undefined },
@@ -170,6 +174,7 @@ export class SetParts {
       ]),
       dependencies: this.dependencies.state,
       statefulSets: this.stuckPods.state,
+      hostNetwork: this.network.state,
       spentConfirmation: this.confirmations.spent,
       healthy: this.healthy.size === 0 ? undefined : [...this.healthy],
     };
@@ -238,6 +243,7 @@ export class SetParts {
       beforeDeclared: async (desired, input) => {
         await context.store();
         await this.#keepFailures(input && this.versions.decidedFor(input));
+        await this.network.beforeApply(context.term(), desired);
         await this.#announce(desired, input && this.versions.decidedFor(input));
         this.evidence.declaring(desired);
         await this.applySet?.declaring(desired);

@@ -314,6 +314,7 @@ export class AddonController {
     rollback.restore(state?.healthy);
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);
+    loop.parts.network.restore(state?.hostNetwork);
     await this.#restore(loop, stored, signal);
     if (state?.source !== undefined) evidence.remember(state.source);
     if (this.#options.isRemote === true) await evidence.scanNow(signal);

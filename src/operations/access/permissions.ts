@@ -2,6 +2,7 @@ import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../../
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../../engine/index.ts";
 import { failuresName, overridesName } from "../../history/index.ts";
 import type { ApiResource, Discovery } from "../../kube/index.ts";
+import { treeOf } from "../../manifest/index.ts";
 import {
   fieldOf,
   type GroupKind,
@@ -11,6 +12,7 @@ import {
   parseApiVersion,
   parseJson,
 } from "../../object/index.ts";
+import { usesHostNetwork } from "../../readiness/index.ts";
 
 /** One RBAC permission: a verb on a resource. */
 export interface Permission {
@@ -125,17 +127,19 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
 }
 
 /**
- * Permissions on nodes and Pods. Dependency checks and automatic rollback both list nodes and Pods, and automatic rollback
- * also reads Pod logs. Deleting a StatefulSet's stuck Pods needs `list` and `delete` on Pods.
+ * Permissions on nodes and Pods. Dependency checks, automatic rollback and the upgrade of a host-network DaemonSet list nodes
+ * and Pods, and automatic rollback also reads Pod logs.
+ * Deleting a StatefulSet's stuck Pods needs `list` and `delete` on Pods.
  */
 function podPermissions(
   { rollsBack, hasDependencies, desired, set, revisionNamespace }: PermissionsInput,
   place: (namespace: string) => string,
 ): readonly Permission[] {
-  const isJudged = rollsBack === true || hasDependencies === true;
   const workloads = [...desired.objects.values()].filter(({ ref }) => workloadResource(ref) !== undefined);
-  return workloads.flatMap(({ ref: { kind, namespace }, mode }) => {
+  return workloads.flatMap(({ ref: { kind, namespace }, mode, manifest }) => {
     const at = place(namespace);
+    const isNetwork = kind === "DaemonSet" && mode === "Reconcile" && usesHostNetwork(treeOf(manifest));
+    const isJudged = rollsBack === true || hasDependencies === true || isNetwork;
     return [
       ...permissionsTo(PODS, at, kind === "StatefulSet" && mode === "Reconcile" ? ["list", "delete"] : []),
       ...permissionsTo(PODS, at, isJudged ? ["list"] : []),

@@ -16,7 +16,9 @@ export async function explainUnready<T extends StatusReport>(
   report: T,
   signal: AbortSignal,
 ): Promise<T> {
-  const unready = (report.files ?? []).flatMap((file) => file.unready ?? []).map(({ object }) => object);
+  const unready = (report.files ?? [])
+    .flatMap((file) => file.unready ?? [])
+    .flatMap(({ object, nodes }) => (nodes ? [] : object));
   const hooks = (report.addons ?? []).flatMap(({ hook }) => hook ?? []);
   const suspects = [...hooks, ...(report.healthy ? [] : unready)];
   const workloads = suspects.filter((ref) => workloadResource(ref) !== undefined).slice(0, MAX_WORKLOADS);

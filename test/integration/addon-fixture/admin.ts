@@ -29,7 +29,9 @@ export async function clientOf(
   return createClient({
     config,
     clock: systemClock,
-    observer: { onRequest: ({ code, isAborted }) => (isAborted ? undefined : health?.note(code)) },
+    observer: {
+      onRequest: ({ code, isAborted, isIsolated }) => (isAborted || isIsolated ? undefined : health?.note(code)),
+    },
   });
 }
 

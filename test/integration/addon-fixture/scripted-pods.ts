@@ -5,6 +5,13 @@ import { deployment } from "./manifests.ts";
 
 const [PODS, NODES] = ["/api/v1/namespaces/default/pods", "/api/v1/nodes"];
 const HEARTBEAT_MS = 5_000;
+/** The `Ready` condition of a kubelet with containerd, if the CNI configuration is invalid. */
+const NO_NETWORK = {
+  status: "False",
+  reason: "KubeletNotReady",
+  message:
+    "container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:Network plugin returns error: cni plugin not initialized",
+};
 
 /** Builds a workload of the given kind. {@link ScriptedPods} reports the status of its Pods. */
 export function workloadOf(kind: string, name: string, tag: string, spec: object = {}): KubeObject {
@@ -23,6 +30,10 @@ export class ScriptedPods {
   readonly crashing: Map<string, Date> = new Map();
   /** The nodes that have stopped reporting their status, each with the time at which it stopped. */
   readonly lost: Map<string, Date> = new Map();
+  /** The nodes that report a network plugin that is not ready, each with the time at which they begin to report it. */
+  readonly withoutNetwork: Map<string, Date> = new Map();
+  /** Called once for each new Pod of a DaemonSet. */
+  onStart: (node: string, pod: Live) => void = () => {};
   readonly #admin: Admin;
   readonly #reported: Map<string, string> = new Map();
   readonly #ended: Promise<void>;
@@ -48,18 +59,22 @@ export class ScriptedPods {
     for (const name of ["n1", "n2"]) await this.#admin.create(NODES, { metadata: { name } });
     while (!this.#isStopped) {
       for (const name of ["n1", "n2"]) {
-        const since = this.lost.get(name);
+        const [since, down] = [this.lost.get(name), this.withoutNetwork.get(name)];
         const lastHeartbeatTime = new Date(Date.now() - (Date.now() % HEARTBEAT_MS));
         const ready = {
           type: "Ready",
           status: since ? "Unknown" : "True",
           lastHeartbeatTime,
           lastTransitionTime: since,
+          ...(down && !since && down <= new Date() && { ...NO_NETWORK, lastTransitionTime: down }),
         };
         await this.#report(`${NODES}/${name}`, name, { conditions: [ready] });
       }
       // Ignore failed writes, because a Pod may be deleted at any moment.
       const pods = await this.#admin.list(PODS);
+      for (const pod of pods.filter(({ metadata }) => !this.#reported.has(metadata.uid)))
+        for (const node of ["n1", "n2"])
+          if (JSON.stringify(pod.spec.affinity ?? {}).includes(`"${node}"`)) this.onStart(node, pod);
       await Promise.allSettled(
         pods.map((pod) =>
           this.#report(`${PODS}/${pod.metadata.name}`, pod.metadata.uid, this.#statusOf(pod), pod.metadata.uid),

@@ -12,7 +12,7 @@ import type { HealthyVersion, SavedState } from "../state/saved-state.ts";
 import { digestsOf, rejectedBy } from "../versions/digests.ts";
 import { clusterScopedIn } from "../versions/scopes.ts";
 import type { DesiredRow, Unready } from "./addon-rows.ts";
-import { delayedAddons, incompleteAddons, isRestorable, isSettled, rowsByAddon } from "./addon-rows.ts";
+import { incompleteAddons, isRestorable, isSettled, rowsByAddon } from "./addon-rows.ts";
 import { CrashWatch, type CrashWatchPorts } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
 import { OutageCheck } from "./outage-check.ts";
@@ -31,8 +31,6 @@ export interface AutomaticRollbackPorts
   readonly log: Logger;
   /** The number of the revision that records a desired set; undefined until that revision is stored. */
   readonly revisionOf: (desired: DesiredSet) => number | undefined;
-  /** Why this process must not roll anything back; undefined if it may. */
-  readonly refusal?: string | undefined;
   /** The last healthy version of each add-on. Part of the saved state. Their revisions are exempt from cleanup. */
   readonly healthy: Map<string, HealthyVersion>;
   /** Whether the API server responded to the last request. */
@@ -89,9 +87,12 @@ export class AutomaticRollback {
     this.#crashes.noteOutage();
     this.#outages = new OutageCheck({
       ...ports,
+      networkOutage: () => ports.network.outage,
       onOutage: () => this.#crashes.noteOutage(),
       onLasted: (until) => {
-        for (const timer of this.#timers.values()) timer.restart(until);
+        const rows = rowsByAddon(ports.engine);
+        for (const [addon, timer] of this.#timers)
+          if (this.#suspensionOf(addon, rows.get(addon) ?? []) !== undefined) timer.restart(until);
       },
     });
   }
@@ -178,12 +179,12 @@ export class AutomaticRollback {
 
   /** Records healthy versions, and rolls back upgrades that have exceeded their time limit. */
   async update(term: Term): Promise<void> {
-    const { engine, pipeline, healthy, onChange } = this.#ports;
+    const { engine, pipeline, healthy, network, onChange } = this.#ports;
     const directory = pipeline.current;
     if (directory === undefined || !this.isUsed) return;
     const before = [this.#reports, this.#warnings, [...healthy]];
-    const isAway = !engine.health.isSynced || !engine.health.isReachable || !this.#ports.isAnswering();
-    if (isAway) this.#crashes.noteOutage();
+    const isAway = !engine.health.isSynced || this.#outages.isAway;
+    if (isAway || network.outage !== undefined) this.#crashes.noteOutage();
     if (!engine.health.isSynced) return this.#timers.clear();
     await this.renames.followUpgraded(term.signal);
     await this.#checkCluster(term);
@@ -195,11 +196,11 @@ export class AutomaticRollback {
   }
 
   /**
-   * Reads the Pods of unready workloads. If an upgrade's Pods are in a crash loop, the upgrade loses its healthy status, and
-   * the version before it becomes the last healthy version again.
+   * Reads the Pods of unready workloads. If an upgrade's Pods are in a crash loop or have broken a node's network, the
+   * upgrade loses its healthy status.
    */
   async #readPods(term: Term): Promise<void> {
-    const { engine, pods, healthy, clock } = this.#ports;
+    const { engine, pods, healthy, network } = this.#ports;
     const rows = rowsByAddon(engine);
     await Promise.all(
       [...rows].map(([addon, own]) => {
@@ -216,12 +217,19 @@ export class AutomaticRollback {
         this.facts.limitOf(addon) > 0 &&
         this.#suspensionOf(addon, rows.get(addon) ?? []) === undefined;
       if (isBlamed()) await this.#outages.check(term);
-      const current = healthy.get(addon);
-      if (current?.previous === undefined || !isBlamed()) continue;
-      const { until: _, ...previous } = current.previous;
-      healthy.set(addon, { ...previous, limitMs: current.limitMs });
-      this.#timers.set(addon, new HealthTimer(current.version, clock.monotonic(), crash));
+      if (isBlamed()) this.#revoke(addon, crash);
     }
+    for (const [addon, own] of rows) if (network.faultIn(own) !== undefined) this.#revoke(addon);
+  }
+
+  /** Makes the version before the active one the last healthy version again, if that is still remembered. */
+  #revoke(addon: string, crash?: string): void {
+    const { healthy, clock } = this.#ports;
+    const current = healthy.get(addon);
+    if (current?.previous === undefined || current.version !== this.facts.versionOf(addon)) return;
+    const { until: _, ...previous } = current.previous;
+    healthy.set(addon, { ...previous, limitMs: current.limitMs });
+    this.#timers.set(addon, new HealthTimer(current.version, clock.monotonic(), crash));
   }
 
   #observe(): readonly Upgrade[] {
@@ -254,14 +262,17 @@ export class AutomaticRollback {
   }
 
   #observeAddon(addon: string, rows: readonly DesiredRow[], isComplete: () => boolean): Upgrade | undefined {
-    const { engine, clock, revisionOf, healthy: all } = this.#ports;
+    const { engine, clock, network, revisionOf, healthy: all } = this.#ports;
     const [now, limit, version = ""] = [clock.monotonic(), this.facts.limitOf(addon), this.facts.versionOf(addon)];
-    const healthy = this.times.update(addon);
+    const healthy = this.times.update(addon, rows);
+    const [fault, unreadyObject] = [network.faultIn(rows), this.facts.unreadyIn(addon, rows)];
     const unready =
-      this.facts.unreadyIn(addon, rows) ?? (healthy?.version === version ? undefined : this.facts.unfinishedIn(addon));
+      fault ?? unreadyObject ?? (healthy?.version === version ? undefined : this.facts.unfinishedIn(addon));
     const running = this.#timers.get(addon);
     const timer = running?.version === version ? running : new HealthTimer(version, now);
     timer.observe(rows, unready === undefined, now);
+    timer.observeNetwork(fault?.since, unreadyObject === undefined);
+    const isStable = timer.isStable(limit, now) && !network.isAwaiting(rows);
     if (this.facts.isPinned(addon) || this.facts.otherCauseOf(addon, rows) !== undefined) timer.restart(now);
     this.#timers.delete(addon);
     const revision = revisionOf(engine.desired);
@@ -278,7 +289,7 @@ export class AutomaticRollback {
         previous: healthy.previous,
         ...this.facts.keyOf(addon, healthy),
       });
-    else if (timer.isStable(limit, now) && revision !== undefined && isSettled(this.#ports) && isComplete())
+    else if (isStable && revision !== undefined && isSettled(this.#ports) && isComplete())
       all.set(addon, {
         ...common(),
         revision,
@@ -308,22 +319,13 @@ export class AutomaticRollback {
 
   /** Why an upgrade's timer is suspended. */
   #suspensionOf(addon: string, rows: readonly DesiredRow[]): string | undefined {
-    const { engine, enforced, isAnswering } = this.#ports;
-    const { stage } = enforced()?.decisions.of(addon) ?? {};
-    if (stage === "lagging") return "this node does not have the upgrade's files";
-    if (stage === "control-error") return "a control entry has an error";
-    const refusal = this.facts.retryOf(addon) ?? this.#ports.refusal;
-    if (refusal !== undefined) return refusal;
-    if (rows.some(({ pausedUntil }) => pausedUntil !== undefined)) return "it is paused";
-    if (delayedAddons(engine.desired).has(addon)) return "it waits for a dependency";
-    return engine.health.isReachable && isAnswering() ? this.#outages.current : "the API server does not respond";
+    return this.facts.suspensionOf(addon, rows) ?? this.#outages.of(this.#ports.network.faultIn(rows) !== undefined);
   }
 
   /** Checks the cluster for an outage while an unhealthy upgrade is counting down to a rollback. */
   async #checkCluster(term: Term): Promise<void> {
     const running = this.#reports.filter(
-      ({ reason, suspended }) =>
-        reason !== undefined && (suspended === undefined || suspended === this.#outages.current),
+      ({ reason, suspended }) => reason !== undefined && (suspended === undefined || this.#outages.canEnd(suspended)),
     );
     if (this.#reports.length === 0) this.#outages.reset();
     const everyMs = Math.min(CHECK_MS, ...running.map(({ addon }) => this.facts.limitOf(addon) * CHECK_SHARE));
@@ -343,12 +345,11 @@ export class AutomaticRollback {
     };
     if (!isDue()) return;
     const target = { addon: healthy.storedAs ?? addon, revision };
-    const [movedIn, detail] = await Promise.all([
-      addedByOthers(this.#ports.store, target, term.signal),
-      timer.crash === undefined ? podError(term, unready?.ref) : undefined,
-      this.#outages.check(term),
-      pods.read(this.facts.suspectsIn(addon, rows), 0),
-    ]);
+    // One request at a time, so that one open connection is enough: the upgrade may prevent new ones.
+    const movedIn = await addedByOthers(this.#ports.store, target, term.signal);
+    const detail = timer.crash === undefined ? await podError(term, unready?.ref) : undefined;
+    await pods.read(this.facts.suspectsIn(addon, rows), 0);
+    await this.#outages.check(term);
     // Check everything again, because the files or the cluster may have changed during these requests.
     const isSame =
       this.#observe().some((each) => each.timer === timer) &&

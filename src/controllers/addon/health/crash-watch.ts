@@ -1,10 +1,10 @@
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { describeRef, digestOf, fieldOf } from "../../../object/index.ts";
+import { describeRef } from "../../../object/index.ts";
 import type { HealthyVersion } from "../state/saved-state.ts";
 import { type DesiredRow, type SetView, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
 import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
+import { PodTemplates } from "./pod-templates.ts";
 
 /** The dependencies of a {@link CrashWatch}. */
 export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
@@ -22,14 +22,13 @@ export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
  * needed because a Pod's state can change while its workload's status does not.
  */
 const READ = { share: 0.1, maxMs: 5_000 } as const;
-const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
 
 /** Detects crash loops in upgrades that have become healthy, but are still within their `rollback-after` time limit. */
 export class CrashWatch {
   readonly #ports: CrashWatchPorts;
   /** By add-on: when the API server or a dependency was last unavailable, and whether that outage is over. */
   readonly #outages: Map<string, { readonly at: number; readonly isOver: boolean }> = new Map();
-  readonly #templates: WeakMap<ManifestObject, string> = new WeakMap();
+  readonly #templates: PodTemplates = new PodTemplates();
   #isDue = false;
 
   constructor(ports: CrashWatchPorts) {
@@ -43,12 +42,12 @@ export class CrashWatch {
 
   /** The digests of an add-on's Pod templates. */
   templatesOf(rows: readonly DesiredRow[]): readonly string[] {
-    return rows.flatMap((row) => this.#templateOf(row) ?? []).sort();
+    return rows.flatMap((row) => this.#templates.of(row.desired)?.digest ?? []).sort();
   }
 
   /** Whether an object has a Pod template whose digest is not in `templates`. False if `templates` is undefined. */
   isChanged(row: DesiredRow, templates: readonly string[] | undefined): boolean {
-    const template = this.#templateOf(row);
+    const template = this.#templates.of(row.desired)?.digest;
     return template !== undefined && templates?.includes(template) === false;
   }
 
@@ -117,13 +116,5 @@ export class CrashWatch {
       for (const each of all) if (each.addon === name) for (const next of each.after) found.add(next);
     found.delete(addon);
     return found;
-  }
-
-  #templateOf({ key, desired: { manifest, ref, mode } }: DesiredRow): string | undefined {
-    if (ref.group !== "apps" || !KINDS.includes(ref.kind) || mode !== "Reconcile") return undefined;
-    const digest =
-      this.#templates.get(manifest) ?? digestOf([key, fieldOf(treeOf(manifest).spec, "template") ?? null]).slice(-16);
-    this.#templates.set(manifest, digest);
-    return digest;
   }
 }

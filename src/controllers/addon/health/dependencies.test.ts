@@ -5,6 +5,7 @@ import type { ValidPackage } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { desired, desiredSet, directoryOf, knownObjects, live } from "../samples.case.ts";
 import { type Decision, Decisions, SOURCE } from "../versions/decide.ts";
+import type { Unready } from "./addon-rows.ts";
 import { Dependencies, type DependenciesPorts } from "./dependencies.ts";
 
 interface Row {
@@ -16,6 +17,7 @@ interface Row {
   readonly isChanging?: true;
   /** If set, the object is unready only because these nodes are lost. */
   readonly lostNodes?: readonly string[];
+  readonly network?: Unready;
   readonly after?: string;
   readonly error?: string;
   /** The expected reason for waiting; undefined if the dependent add-on may be rendered. */
@@ -61,6 +63,7 @@ const ROWS: readonly Row[] = [
     reason: "has drifted",
     isTemporary: true,
   },
+  { name: "nodes without a network", network: { reason: "n1 is down", isTemporary: false }, reason: "n1 is down" },
   { name: "a render", decision: { stage: "rendering" }, reason: "is being rendered", isTemporary: true },
   { name: "the dependency's own dependencies", decision: { stage: "waiting" }, reason: "its own dependencies" },
   { name: "a rollback", decision: { stage: "pinned", version: REVISION }, reason: "is rolled back" },
@@ -94,6 +97,7 @@ it.each(ROWS)("a package waits for $name", async ({ row, decision, files = {}, a
     evidence: { settlesAt: () => (expected.isChanging ? 2 : 0) },
     clock: { monotonic: () => 1, now: () => 1 },
     pods: { read: async () => {}, ignoredNodes: () => expected.lostNodes ?? [] },
+    network: { unreadyIn: () => expected.network },
     log: silentLogger,
     onChange: () => {},
   };

@@ -7,9 +7,10 @@ import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
 import type { Dependency } from "../candidates/rules.ts";
 import type { DependenciesState } from "../state/saved-state.ts";
 import { type Decisions, isUnderWay } from "../versions/decide.ts";
-import type { SetView, Unready } from "./addon-rows.ts";
+import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
 import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } from "./addon-rows.ts";
 import type { DependencyMemory } from "./dependency-memory.ts";
+import type { NetworkWatch } from "./network-watch.ts";
 import type { ObjectGatePorts } from "./object-gate.ts";
 import { ObjectGate } from "./object-gate.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
@@ -18,6 +19,7 @@ import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 export interface DependenciesPorts extends SetView, ObjectGatePorts {
   readonly memory: DependencyMemory;
   readonly pods: PodReader;
+  readonly network: Pick<NetworkWatch, "unreadyIn">;
   readonly log: Logger;
   /** Called when a wait begins or ends, or its reason changes. */
   readonly onChange: () => void;
@@ -144,7 +146,7 @@ export class Dependencies {
 
   /** Lets packages and objects proceed once their dependencies are ready. Resolves to whether any did. */
   async update(): Promise<boolean> {
-    const { engine, pipeline, memory, pods } = this.#ports;
+    const { engine, pipeline, memory } = this.#ports;
     if (!this.isUsed || !engine.health.isSynced) return false;
     await this.#readAwaitedPods();
     const directory = pipeline.current;
@@ -154,7 +156,7 @@ export class Dependencies {
     const waiters = this.#waiters(directory);
     const decisions = this.#ports.enforced()?.decisions;
     const unreadyAddon =
-      waiters.length > 0 && decisions ? readinessOfAddons({ engine, pods }, directory, decisions) : () => undefined;
+      waiters.length > 0 && decisions ? readinessOfAddons(this.#ports, directory, decisions) : () => undefined;
     const judged = waiters.map((waiter) => {
       const { error, after } = waiter.dependency;
       const why = error === undefined ? after.map(unreadyAddon).find(Boolean) : { reason: error, isTemporary: false };
@@ -248,12 +250,14 @@ function describeError(view: AddonSnapshot["packages"][number] | undefined): str
  * a prune in add-on A may wait for add-on B, while B waits for A as its dependency.
  */
 function readinessOfAddons(
-  { engine, pods }: Pick<DependenciesPorts, "engine" | "pods">,
+  { engine, pods, network }: DependenciesPorts,
   directory: AddonSnapshot,
   decisions: Decisions,
 ): (addon: string) => Unready | undefined {
   const [rows, delayed] = [rowsByAddon(engine), delayedAddons(engine.desired)];
   const hidden = partlyHiddenAddons(engine, directory);
+  const unreadyOf = (own: readonly DesiredRow[]): Unready | undefined =>
+    unreadyIn(own, (row) => pods.ignoredNodes(row).length > 0) ?? network.unreadyIn(own);
   return (addon) => {
     const because = (text: string, isTemporary = false): Unready => ({ reason: `${addon} ${text}`, isTemporary });
     const view = directory.packages.find(({ name }) => name === addon);
@@ -265,8 +269,7 @@ function readinessOfAddons(
     if (isUnderWay({ stage })) return because(`is ${reason ?? "being rendered"}`, true);
     if (version.kind !== "source") return because("is rolled back");
     if (view === undefined && own.length === 0) return because("declares no object");
-    const unready = unreadyIn(own, (row) => pods.ignoredNodes(row).length > 0);
-    return unready ?? (own.some(hasDrifted) ? because("has drifted", true) : undefined);
+    return unreadyOf(own) ?? (own.some(hasDrifted) ? because("has drifted", true) : undefined);
   };
 }
 

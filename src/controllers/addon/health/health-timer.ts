@@ -27,7 +27,9 @@ export class HealthTimer {
    */
   readonly #furthest: Map<string, number> = new Map();
   #progressAt: number;
+  #restartedAt: number;
   #appliedAt: number;
+  #networkDownSince: number | undefined;
   #healthySince: number | undefined;
 
   constructor(version: Digest, now: number, crash?: string) {
@@ -35,6 +37,7 @@ export class HealthTimer {
     this.crash = crash;
     this.#appliedAt = now;
     this.#progressAt = now;
+    this.#restartedAt = now;
   }
 
   /** Records the current state of the add-on's objects. */
@@ -52,8 +55,20 @@ export class HealthTimer {
     }
   }
 
+  /**
+   * Records since when this version has kept a node's network down. That time runs even while the rollout makes progress,
+   * because each further Pod takes another node down.
+   *
+   * @param isOnlyFault whether the add-on's objects are ready. Then no other time runs.
+   */
+  observeNetwork(downSince: number | undefined, isOnlyFault: boolean): void {
+    this.#networkDownSince = downSince;
+    if (downSince !== undefined && isOnlyFault) this.#progressAt = Math.max(this.#progressAt, downSince);
+  }
+
   /** Restarts the timer. Call it if an external cause, such as an outage, has kept the add-on from becoming healthy. */
   restart(now: number): void {
+    this.#restartedAt = now;
     this.#progressAt = now;
   }
 
@@ -71,6 +86,7 @@ export class HealthTimer {
   }
 
   isExpired(limitMs: number, now: number): boolean {
-    return this.#healthySince === undefined && (this.crash !== undefined || now - this.#progressAt >= limitMs);
+    const since = Math.min(this.#progressAt, Math.max(this.#networkDownSince ?? now, this.#restartedAt));
+    return this.#healthySince === undefined && (this.crash !== undefined || now - since >= limitMs);
   }
 }

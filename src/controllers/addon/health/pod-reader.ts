@@ -123,12 +123,12 @@ async function readWorkloadPods(
   workload: KubeObject,
   { signal, before }: { readonly signal: AbortSignal; readonly before?: WorkloadPods["lost"] | undefined },
 ): Promise<WorkloadPods | undefined> {
-  const [pods, revisions] = await Promise.all([
-    allControlledBy(client, { resource: PODS, workload, signal }, podFacts),
+  // One request at a time: a second one would need a new connection, which a broken kube-proxy prevents.
+  const pods = await allControlledBy(client, { resource: PODS, workload, signal }, podFacts);
+  const revisions =
     workload.kind === "DaemonSet"
-      ? allControlledBy(client, { resource: CONTROLLER_REVISIONS, workload, signal }, (each) => each)
-      : [],
-  ]);
+      ? await allControlledBy(client, { resource: CONTROLLER_REVISIONS, workload, signal }, (each) => each)
+      : [];
   const facts = workloadFacts(workload, pods, revisions);
   if (facts === undefined) return undefined;
   const [lost, cordoned] = [new Map<string, number>(), new Set<string>()];

@@ -2,11 +2,13 @@
 import type { Engine } from "../../../engine/index.ts";
 import { isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
 import type { AutomaticRollback } from "./automatic-rollback.ts";
+import type { NetworkWatch } from "./network-watch.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 
 interface Parts {
   readonly engine: Pick<Engine, "objects">;
   readonly pods: PodReader;
+  readonly network: Pick<NetworkWatch, "unreadyIn">;
   readonly rollback: Pick<AutomaticRollback, "reports">;
 }
 
@@ -22,9 +24,12 @@ export function readLostNodes({ engine, pods }: Parts): Promise<void> {
  * Why each unready add-on is not ready. Pods on unreachable nodes are ignored, unless automatic rollback reports the add-on
  * as unhealthy.
  */
-export function unreadyAddons({ engine, pods, rollback }: Parts): readonly Unready[] {
+export function unreadyAddons({ engine, pods, network, rollback }: Parts): readonly Unready[] {
   const unhealthy = new Set(rollback.reports.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));
   return [...rowsByAddon(engine)].flatMap(
-    ([addon, rows]) => unreadyIn(rows, (row) => !unhealthy.has(addon) && pods.ignoredNodes(row).length > 0) ?? [],
+    ([addon, rows]) =>
+      unreadyIn(rows, (row) => !unhealthy.has(addon) && pods.ignoredNodes(row).length > 0) ??
+      network.unreadyIn(rows) ??
+      [],
   );
 }

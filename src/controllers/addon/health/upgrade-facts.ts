@@ -9,16 +9,20 @@ import type { AddonRecords } from "../versions/records.ts";
 import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
 import { delayedAddons, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
+import type { NetworkWatch } from "./network-watch.ts";
 import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 
 /** The dependencies of {@link UpgradeFacts}. */
 export interface UpgradeFactsPorts extends SetView {
   readonly pods: PodReader;
+  readonly network: NetworkWatch;
   readonly records: Pick<AddonRecords, "recordOf" | "verdicts">;
   readonly healthy: ReadonlyMap<string, HealthyVersion>;
   /** The value of `--rollback-after`. If 0, only add-ons with `keelson.dev/rollback-after` are rolled back automatically. */
   readonly defaultMs: number;
+  /** Why this process must not roll anything back; undefined if it may. */
+  readonly refusal?: string | undefined;
 }
 
 const NEVER_HEALTHY = "no version of it is known to be healthy";
@@ -150,8 +154,21 @@ export class UpgradeFacts {
     return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);
   }
 
+  /** Why an upgrade's timer is suspended, apart from an outage. */
+  suspensionOf(addon: string, rows: readonly DesiredRow[]): string | undefined {
+    const { engine, enforced } = this.#ports;
+    const { stage } = enforced()?.decisions.of(addon) ?? {};
+    if (stage === "lagging") return "this node does not have the upgrade's files";
+    if (stage === "control-error") return "a control entry has an error";
+    const refusal = this.retryOf(addon) ?? this.#ports.refusal;
+    if (refusal !== undefined) return refusal;
+    if (rows.some(({ pausedUntil }) => pausedUntil !== undefined)) return "it is paused";
+    return delayedAddons(engine.desired).has(addon) ? "it waits for a dependency" : undefined;
+  }
+
   otherCauseOf(addon: string, rows: readonly DesiredRow[]): OtherCause | undefined {
-    const { pods, clock } = this.#ports;
+    const { pods, clock, network } = this.#ports;
+    if (network.faultIn(rows) !== undefined) return undefined;
     const isOnlyUnready = (some: readonly DesiredRow[]): boolean => this.unreadyIn(addon, rows, some) === undefined;
     return otherCauseOf(rows, { pods, lostBy: this.lostBy(addon), now: clock.now(), isOnlyUnready });
   }

@@ -21,6 +21,7 @@ export interface SavedState extends EngineState {
   readonly healthy?: readonly (readonly [addon: string, HealthyVersion])[] | undefined;
   readonly dependencies?: DependenciesState | undefined;
   readonly statefulSets?: readonly StatefulSetState[] | undefined;
+  readonly hostNetwork?: readonly HostNetworkState[] | undefined;
   /**
    * The timestamp of a prune confirmation that must not be used again. Set if a removed object was added back after the user
    * confirmed. Removing the same objects again gives the same digest, so the old confirmation would otherwise match.
@@ -120,6 +121,35 @@ export interface StatefulSetState {
   readonly failed: readonly string[];
 }
 
+/** A DaemonSet on the host network, with the digest of its desired Pod template. */
+export interface HostNetworkState {
+  readonly key: string;
+  readonly template: string;
+  readonly upgrade?: NetworkUpgrade | undefined;
+}
+
+/** A change of a host-network DaemonSet's Pod template, while its effect on the nodes is watched. */
+export interface NetworkUpgrade {
+  /** The digest of the last Pod template with which the nodes had a network; "" if it is unknown. */
+  readonly from: string;
+  readonly nodes: UpgradedNodes;
+  /** The rollout's Pod counts, and when they last changed, in milliseconds since the epoch. */
+  readonly progress: string;
+  readonly progressAt: number;
+  /** The step of the rollout after which the nodes have had time to report a failure. */
+  readonly reported?: string | undefined;
+}
+
+/** The nodes that are not ready during an upgrade. */
+export interface UpgradedNodes {
+  /** When the upgrade began, in milliseconds since the epoch. */
+  readonly since: number;
+  /** The nodes whose network the upgrade has taken down. */
+  readonly down: readonly string[];
+  /** The nodes that are not ready for another reason. Absent until the nodes have been read. */
+  readonly excused?: readonly string[] | undefined;
+}
+
 /**
  * Encodes the saved state. Equal states produce equal strings. If the result is too large, the list of removed objects is
  * left out. After a restart, Keelson then does not know when those objects were last declared. It does not prune them while
@@ -178,6 +208,14 @@ const HEALTHY = v.object({
   previous: v.optional(v.object({ ...VERSION, until: v.number() })),
 });
 
+const NETWORK_UPGRADE = v.object({
+  from: v.string(),
+  nodes: v.object({ since: v.number(), down: TEXTS, excused: v.optional(TEXTS) }),
+  progress: v.string(),
+  progressAt: v.number(),
+  reported: v.optional(v.string()),
+});
+
 /** The schema of the saved state. Use it with `v.is`, not `v.parse`, which would drop unknown fields. */
 const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   kinds: TEXTS,
@@ -189,6 +227,9 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   spentConfirmation: v.optional(v.number()),
   healthy: v.optional(v.array(v.tuple([v.string(), HEALTHY]))),
   statefulSets: v.optional(v.array(v.object({ key: v.string(), uid: v.string(), healthy: TEXTS, failed: TEXTS }))),
+  hostNetwork: v.optional(
+    v.array(v.object({ key: v.string(), template: v.string(), upgrade: v.optional(NETWORK_UPGRADE) })),
+  ),
   dependencies: v.optional(
     v.object({
       order: v.array(v.object({ addon: v.string(), after: TEXTS, keys: TEXTS })),

@@ -1,5 +1,7 @@
 import { type Engine, type ObjectRow, readinessIn } from "../../../engine/index.ts";
+import type { ObjectRef } from "../../../object/index.ts";
 import { isDesired } from "../health/addon-rows.ts";
+import type { NetworkWatch } from "../health/network-watch.ts";
 import { mayOnlyLackNodes } from "../health/pod-reader.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
@@ -12,6 +14,7 @@ export interface FilesInput {
   readonly known: KnownObjects;
   readonly problems: readonly ProblemReport[];
   readonly memory: ChangeMemory | undefined;
+  readonly network?: Pick<NetworkWatch, "problemOf">;
 }
 
 /** The number of unready objects that are listed for a file. */
@@ -54,12 +57,9 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     tally.objects += 1;
     if (hasProblem) tally.failed += 1;
     if (isConverged) tally.converged += 1;
-    // Count an object as ready if its readiness is unknown. For example, Keelson reads only the metadata of an unlabelled
-    // EnsureExists object.
-    const readiness = readinessIn(row) ?? "Current";
-    if (readiness === "Current") tally.ready += 1;
-    else if (tally.unready.length < limitFor(row))
-      tally.unready.push({ object: ref, readiness, message: live?.unready ?? "it does not exist" });
+    const unready = unreadyReport(row, ref, input);
+    if (unready === undefined) tally.ready += 1;
+    else if (unready.nodes || tally.unready.length < limitFor(row)) tally.unready.push(unready);
   }
   for (const { file, addon } of input.problems) {
     if (file === "") continue;
@@ -70,6 +70,15 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
   return [...tallies]
     .map(([file, tally]) => fileStatus(file, tally, memory))
     .sort((a, b) => (a.file < b.file ? -1 : a.file > b.file ? 1 : 0));
+}
+
+function unreadyReport(row: ObjectRow, object: ObjectRef, { network }: FilesInput): UnreadyReport | undefined {
+  const ofNodes = isDesired(row) ? network?.problemOf(row) : undefined;
+  if (ofNodes !== undefined) return { object, readiness: "InProgress", message: ofNodes, nodes: true };
+  // Count an object as ready if its readiness is unknown. For example, Keelson reads only the metadata of an unlabelled
+  // EnsureExists object.
+  const readiness = readinessIn(row) ?? "Current";
+  return readiness === "Current" ? undefined : { object, readiness, message: row.live?.unready ?? "it does not exist" };
 }
 
 function limitFor(row: ObjectRow): number {

@@ -153,6 +153,8 @@ export interface UnreadyReport {
   /** `InProgress`, `Failed`, `Terminating` or `NotFound`. */
   readonly readiness: string;
   readonly message: string;
+  /** Set if the cause is the network of the DaemonSet's nodes, and not its Pods. */
+  readonly nodes?: true;
   /** Why the workload's Pods do not start. Not stored: the command that reads the status fills this in. */
   readonly why?: string;
 }

@@ -29,7 +29,7 @@ import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
 import { type AddonsInput, addonStatuses, mistypedAddons } from "./status-addons.ts";
-import { byUrgency, fileStatuses, type KnownObjects } from "./status-files.ts";
+import { byUrgency, type FilesInput, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
   HeldChangeReport,
   HeldReport,
@@ -101,7 +101,7 @@ export interface StatusInput {
 }
 
 /** The additional input for the per-file statuses, including the engine's objects. */
-export interface StatusOverview {
+export interface StatusOverview extends Pick<FilesInput, "network"> {
   readonly known: KnownObjects;
   readonly memory: ChangeMemory | undefined;
   readonly leader: LeaderReport | undefined;

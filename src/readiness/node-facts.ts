@@ -1,0 +1,48 @@
+// Reduces a Node, and a DaemonSet's manifest, to the facts that show whether an upgrade has broken the network. Pure.
+import type { KubeObject } from "../object/index.ts";
+import { changedAt, conditionOf, listOf, pathOf, textOf, timeOf, wordsOf } from "./fields.ts";
+
+/** A summary of one Node's state. Times are in milliseconds since the epoch, as recorded by the cluster's clocks. */
+export interface NodeFacts {
+  readonly name: string;
+  readonly createdAt: number;
+  /** Changes with each reboot. */
+  readonly bootId: string;
+  /** `other` is a node that is silent, starting, shutting down, or not ready for a reason other than its network. */
+  readonly state: "ready" | "no-network" | "other";
+  /** For `no-network`: the node's own words, and since when it has reported them. */
+  readonly message: string;
+  readonly since: number | undefined;
+}
+
+/** The kubelet's reason is `KubeletNotReady` for every cause. Only the message, a list of all causes, tells them apart. */
+const NO_NETWORK = /network not ready|NetworkReady=false|NetworkPluginNotReady/;
+const REBOOTING = /status check may not have completed yet|node is shutting down/;
+const CNI_PATH = /(^|\/)(cni|net\.d)(\/|$)/;
+
+/** Summarises the state of one Node. */
+export function nodeFacts(node: KubeObject): NodeFacts {
+  const [ready, unavailable] = [conditionOf(node, "Ready"), conditionOf(node, "NetworkUnavailable")];
+  const lacksPlugin = ready.status === "False" && NO_NETWORK.test(ready.message) && !REBOOTING.test(ready.message);
+  // Some network plugins report their failure themselves, while the kubelet still finds their configuration valid.
+  const cause = lacksPlugin ? ready : ready.status === "True" && unavailable.status === "True" && unavailable;
+  return {
+    name: node.metadata.name ?? "",
+    createdAt: timeOf(node.metadata.creationTimestamp) ?? 0,
+    bootId: textOf(node, "status", "nodeInfo", "bootID"),
+    state: cause ? "no-network" : ready.status === "True" ? "ready" : "other",
+    message: cause ? wordsOf(cause, cause.type) : "",
+    since: cause ? changedAt(node, cause.type) : undefined,
+  };
+}
+
+/** Whether a workload's Pods use the host network, as those of a network plugin must. */
+export function usesHostNetwork(workload: KubeObject): boolean {
+  return pathOf(workload, "spec", "template", "spec", "hostNetwork") === true;
+}
+
+/** Whether a workload's Pods mount one of the node's CNI directories, as a network plugin does to install itself. */
+export function mountsCniDirectory(workload: KubeObject): boolean {
+  const volumes = listOf(pathOf(workload, "spec", "template", "spec", "volumes"));
+  return volumes.some((volume) => CNI_PATH.test(textOf(volume, "hostPath", "path")));
+}
