@@ -61,6 +61,7 @@ describeWithControlPlane("state that a released version stored", (plane) => {
       ({ instance, summary, revision }) => instance === `test-${set}` && summary.held === 2 && revision !== undefined,
     );
     expect((status.hold ?? status.suspended)?.revision).toBe(2);
+    expect(status.held.objects).toMatchObject([{ confirmable: true }, { confirmable: true }]);
     expect(await Promise.all(["rolled", "paused", "held1", "held2"].map(value))).toEqual([
       "good",
       "edited",

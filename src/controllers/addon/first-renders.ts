@@ -5,7 +5,7 @@ import type { Term } from "../../runtime/index.ts";
 import type { SetParts } from "./parts.ts";
 import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
-import { decodeState, type SavedState, STATE_KEY } from "./state/saved-state.ts";
+import { type SavedState, savedStateOf } from "./state/saved-state.ts";
 
 const RENDER_WITHIN_MS = 4_000;
 
@@ -32,7 +32,7 @@ export async function endPreview(parts: SetParts, stored: OwnConfigMap | undefin
     if (!engine.desired.objects.has(key)) evidence.inventory.setOrigin(key, { files: [], set: undefined });
   // During the preview, the engine treated changes from earlier runs as applied. Reload the saved state, which records the
   // changes that are still pending.
-  const state = decodeState(stored?.data[STATE_KEY]);
+  const state = savedStateOf(stored?.data);
   if (state !== undefined) engine.remember(withoutConfirmations(state, deleted));
   // Sync again, because the versions to apply may now differ from those that the preview compared.
   if (dependencies.isUsed || !packages.isEmpty) await engine.sync(term.signal);

@@ -21,7 +21,7 @@ import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
 import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import { type Control, isSamePin, type Pin } from "./state/control.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
-import { decodeState, type SavedState, STATE_KEY, STATUS_KEY } from "./state/saved-state.ts";
+import { type SavedState, STATUS_KEY, savedStateOf } from "./state/saved-state.ts";
 import { unrecordedOf } from "./state/unrecorded.ts";
 import { ChangeMemory } from "./status/change-memory.ts";
 import type { StatusInput } from "./status/status.ts";
@@ -86,7 +86,7 @@ export class AddonLoop {
     this.parts = new SetParts(ports, options, {
       mode,
       signal,
-      state: former?.state ?? decodeState(stored?.data[STATE_KEY]),
+      state: former?.state ?? savedStateOf(stored?.data),
       engine: { listener: this.#engineListener(), selfCheckMs: SELF_CHECK_MS, ...(admit && { admit }) },
       note: (entry) => this.note(entry),
       term: () => (this.#term?.signal.aborted === false ? this.#term : undefined),

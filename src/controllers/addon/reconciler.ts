@@ -28,7 +28,7 @@ import type { SetOptions } from "./set-options.ts";
 import { parseControl, watchControl } from "./state/control.ts";
 import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./state/own-config-map.ts";
-import { decodeState, STATE_KEY } from "./state/saved-state.ts";
+import { savedStateOf } from "./state/saved-state.ts";
 import { SetClaim } from "./state/set-claim.ts";
 import { TermClients } from "./state/term-clients.ts";
 import { healthComponents } from "./status/health.ts";
@@ -310,7 +310,7 @@ export class AddonController {
     const signal = term.stopping;
     await this.#applyAdmissionControls({ client: term.client, signal });
     const stored = await this.#read(this.#names.statusConfigMap, signal);
-    const state = decodeState(stored?.data[STATE_KEY]);
+    const state = savedStateOf(stored?.data);
     rollback.restore(state?.healthy);
     confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
     loop.parts.stuckPods.restore(state?.statefulSets);

@@ -8,7 +8,7 @@ import { suspendingEntries } from "./control.ts";
 import { InstanceGuard } from "./guard.ts";
 import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
-import { decodeState, encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
+import { encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY, savedStateOf } from "./saved-state.ts";
 
 // Keelson release a8975de kept its state in kube-system, which other clients can write to. State that is imported from
 // there is untrusted: it can block prunes and suspend writes, but never causes an object to be applied.
@@ -122,7 +122,7 @@ function formerNames(names: SetNames): SetNames {
  * release read the same directory. So if a file was removed during the upgrade, its objects are pruned as usual.
  */
 function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
-  const state = decodeState(stored.data[STATE_KEY]);
+  const state = savedStateOf(stored.data);
   if (state === undefined) return undefined;
   const missing = state.missing.missing.map((each) => ({
     key: each.key,
