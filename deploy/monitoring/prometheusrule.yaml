@@ -162,7 +162,7 @@ spec:
             severity: info
           annotations:
             summary: A rollback or a pause has been active for a day ({{ $labels.controller }})
-            description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.
+            description: Run `keelson status`. A fix of the files ends an automatic rollback. Otherwise changes wait until `keelson resume` or `keelson unpause`.
         - alert: KeelsonJournalBroken
           expr: keelson_journal_writable == 0 or increase(keelson_journal_gaps_total[1h]) > 0
           for: 5m

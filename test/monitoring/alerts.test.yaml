@@ -284,4 +284,4 @@ tests:
           - exp_labels: { severity: info, controller: addon }
             exp_annotations:
               summary: A rollback or a pause has been active for a day (addon)
-              description: Changes to the affected files wait until `keelson resume` or `keelson unpause`.
+              description: Run `keelson status`. A fix of the files ends an automatic rollback. Otherwise changes wait until `keelson resume` or `keelson unpause`.

@@ -22,10 +22,10 @@ export const retryCommand: Command = {
     const name = shellQuote(report.addon);
     const { pin } = report;
     const resume = pin?.addon === undefined ? "keelson resume" : `keelson resume ${name}`;
-    const pinned =
-      pin === undefined
-        ? ""
-        : `It stays pinned to revision ${pin.revision}. The version that was rolled back runs only after ${resume}.\n`;
+    const outlook = pin?.automatic
+      ? `Fix its files to end the rollback. Without a fix, ${resume} applies the failed version again, and it is not rolled back a second time.`
+      : `The version that was rolled back runs only after ${resume}.`;
+    const pinned = pin === undefined ? "" : `It stays pinned to revision ${pin.revision}. ${outlook}\n`;
     printReport(host, options, {
       report,
       print: () =>

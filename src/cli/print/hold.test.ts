@@ -22,6 +22,18 @@ it("prints the warnings of a rollback on lines of their own", () => {
   expect(printRollback({ ...PIN, warnings: ["dns/ is paused."] })).toMatch(/ends the rollback\.\ndns\/ is paused\.\n$/);
 });
 
+it.each([true, false])("asks for a fix after an automatic rollback, and says what resume does (list: %s)", (lists) => {
+  const object = { group: "", kind: "ConfigMap", namespace: "default", name: "a" };
+  const waiting = { added: 0, changed: 1, removed: 0, objects: [{ object, action: "changed" as const }] };
+
+  const text = printWaiting({ ...PIN, automatic: true, waiting }, createPaint(false), lists);
+
+  expect(text).toMatch(/^\s*Waiting for a fix of dns\/ \(0 added, 1 changed, 0 removed\)/);
+  expect(text).toContain(
+    "keelson resume dns/ applies the failed version again, and it is not rolled back a second time",
+  );
+});
+
 it.each([true, false])("suggests resume for changed files only under a user's pin (automatic: %s)", (automatic) => {
   const waiting = { added: 0, changed: 0, removed: 0, objects: [], packages: ["dns"] };
 

@@ -42,8 +42,7 @@ export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolea
   const { waiting } = hold;
   if (waiting === undefined) return "";
   const { added, changed, removed, objects } = waiting;
-  // After an automatic rollback, do not suggest `keelson resume`: it would allow the rolled-back version again. Changed
-  // files end such a rollback without that command.
+  // Changed files end an automatic rollback. `keelson resume` is not the fix: it allows the rolled-back version again.
   const next = hold.automatic
     ? "end the rollback if they are valid and were not rolled back before"
     : `wait for ${resumeCommand(hold)}`;
@@ -52,11 +51,15 @@ export function printWaiting(hold: PinReport, paint: Paint, listsObjects: boolea
   );
   if (added + changed + removed === 0) return unrendered.join("");
   const rows = objects.map(({ object, action, ...place }) => [describeRef(object), action, formatPlace(place)]);
-  const title = `Waiting for ${resumeCommand(hold)} (${added} added, ${changed} changed, ${removed} removed)`;
-  if (!listsObjects) return `${paint.changed(title)}\n${unrendered.join("")}`;
-  return (
-    formatTitledTable(paint.changed(`${title}:`), ["OBJECT", "IN THE DIRECTORY", "FILE"], rows) + unrendered.join("")
-  );
+  const awaited = hold.automatic ? `a fix of ${escapeControls(hold.addon ?? "the files")}` : resumeCommand(hold);
+  const title = `Waiting for ${awaited} (${added} added, ${changed} changed, ${removed} removed)`;
+  const retry = hold.automatic
+    ? `Without a fix, ${resumeCommand(hold)} applies the failed version again, and it is not rolled back a second time.\n`
+    : "";
+  const list = listsObjects
+    ? formatTitledTable(paint.changed(`${title}:`), ["OBJECT", "IN THE DIRECTORY", "FILE"], rows)
+    : `${paint.changed(title)}\n`;
+  return list + retry + unrendered.join("");
 }
 
 /** A pause as one line. */

@@ -88,7 +88,8 @@ function rollbacks(input: CauseInput): readonly Cause[] {
       kind: "rollback",
       title: `It was rolled back to revision ${revision}`,
       detail: refused ?? reason,
-      remedy: "Fix its files or overrides: Keelson then upgrades it again. Resume only to retry the same version.",
+      remedy:
+        "Fix its files or overrides: Keelson then upgrades it again. Resume retries the same version, without automatic rollback.",
       commands: [command(input, "To see its versions", "history")],
       action: { label: "Resume…", request: { kind: "resume", addon: input.addon.name } },
     }));

@@ -39,6 +39,12 @@ describe("previewRollback", () => {
 });
 
 describe("previewResume", () => {
+  it("warns that a version which was rolled back automatically has no second rollback", () => {
+    expect(previewResume({ revision: 2, by: "keelson", automatic: true }).warnings).toEqual([
+      expect.stringContaining("not rolled back a second time"),
+    ]);
+  });
+
   it("warns that it does not know the objects of a package whose files have changed", () => {
     const waiting = { added: 0, changed: 0, removed: 0, objects: [], packages: ["db"] };
 

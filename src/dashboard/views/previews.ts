@@ -114,9 +114,12 @@ export function previewResume(hold: PinReport | undefined): Preview {
   const total = added + changed + removed;
   const summary = `${hold.addon ?? "The set"} is unpinned from revision ${hold.revision} and follows the directory again: ${counted(total, "object differs", "objects differ")}.`;
   const unknown = packages.map(unrendered);
-  return { ...previewOf(summary, steps, [...unknown, ...warningsOf(steps)]), more: Math.max(0, total - steps.length) };
+  const warnings = [...(hold.automatic ? [UNPROTECTED] : []), ...unknown, ...warningsOf(steps)];
+  return { ...previewOf(summary, steps, warnings), more: Math.max(0, total - steps.length) };
 }
 
+const UNPROTECTED =
+  "If the files still have the version that failed, it is applied again, and is not rolled back a second time. A fix needs no resume.";
 const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
 
 /** Previews retrying an add-on's failed step. Pure. */

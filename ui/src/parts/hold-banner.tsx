@@ -30,7 +30,7 @@ function HoldBanner({ hold }: { readonly hold: PinView }): JSX.Element {
           {name} is pinned to revision {hold.revision}.
         </strong>{" "}
         {hold.automatic
-          ? "Fix its files or overrides, or resume to retry the same version."
+          ? "Fix its files or overrides. Resume retries the same version, without automatic rollback."
           : `Changes to its files wait${waiting > 0 ? ` (${count(waiting, "object")})` : ""} until you resume.`}
         <p class="muted">
           {hold.automatic
