@@ -64,12 +64,14 @@ function addonCells(addon: AddonStatus, paint: Paint): TableRow {
 
 /** Describes the active version, such as `coredns 1.46.2 (app 1.13.1) of revision 7 is active, not 1.47.0`. May be empty. */
 export function describeVersion(addon: AddonStatus, hasAppVersion: boolean): string {
-  const { chart, version, nextChart, revision, stage, objects } = addon;
+  const { chart, version, nextChart, nextVersion, revision, stage, objects } = addon;
   if (objects === 0) return describeAbsence(addon);
   const app = chart?.appVersion === undefined || !hasAppVersion ? "" : ` (app ${chart.appVersion})`;
   const named = chart === undefined ? version && `version ${version}` : `${chart.name} ${chart.version}${app}`;
+  if (nextVersion !== undefined) return `${named} is still active, not ${nextVersion}`;
   const active = [named || [], revision === undefined ? [] : `revision ${revision}`].flat().join(" of ");
   if (active === "") return stage === "failed" ? "the last good version is still active" : "";
+  if (addon.incomplete) return `${active} is not fully applied`;
   const next = nextChart === undefined || nextChart.version === chart?.version ? "" : `, not ${nextChart.version}`;
   return `${active} is ${stage === "failed" ? "still " : ""}active${next}`;
 }

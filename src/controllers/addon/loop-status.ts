@@ -49,6 +49,7 @@ export function loopStatus(
     suspended: suspended && pinReport(suspended),
     now: clock.now(),
     revision: parts.revisions?.newest,
+    appliedBefore: parts.revisions?.appliedBefore,
     pauses: parts.pauses.current.map(pauseReport),
     changingFile: parts.evidence.changingFile(),
     errors: [...errorsOf(parts), ...failedDeleteHooks(parts)],

@@ -129,6 +129,10 @@ export interface AddonStatusView {
   readonly revision?: number;
   /** The chart's version or, if the add-on has no chart, the version found in its manifests. */
   readonly version?: string;
+  /** The version that Keelson is to apply, if the workloads still have `version`. */
+  readonly nextVersion?: string;
+  /** A workload of `version` could not be applied. */
+  readonly incomplete?: true;
   /** The number of the add-on's objects whose prune is held. */
   readonly held?: number;
   readonly chart?: ChartView;

@@ -64,7 +64,7 @@ function AddonProblem({ status, cause }: AddonsSummary["troubled"][number]): JSX
   const hasLastGood = cause.kind === "error" && status.kind === "package" && status.objects > 0;
   const running = hasLastGood
     ? `The last good render${version && ` (${version})`} still runs`
-    : version && `${version} is active`;
+    : version && `${version} is ${status.incomplete ? "not fully applied" : "active"}`;
   return (
     <li class={`attention-item tone-${look.tone}`}>
       <Status look={look} small />

@@ -112,10 +112,11 @@ const PENDING: Readonly<Record<string, string>> = {
 
 function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
   const { status, source, hooks } = addon;
-  const { stage = "current", revision, nextChart, objects } = status;
+  const { stage = "current", revision, nextChart, nextVersion, objects } = status;
   // If a post hook has started, the new version is already active, because post hooks run only after it is applied.
   const isApplied = hooks.some(({ event, state }) => event.startsWith("post-") && state !== "idle");
-  const why = isApplied && nextChart === undefined && revision === undefined ? undefined : PENDING[stage];
+  const ofStage = isApplied && nextChart === undefined && revision === undefined ? undefined : PENDING[stage];
+  const why = ofStage ?? (nextVersion && "could not be applied yet");
   const next = nextChart ?? (objects === 0 ? status.chart : undefined);
   const paths =
     source.inputs.length === 0 ? source.path : source.inputs.map((each) => `${source.path}/${each}`).join(", ");
@@ -125,7 +126,10 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
         <dt>Active version</dt>
         <dd>
           {oneLine(activeVersion(addon, why !== undefined), 160)}
-          {revision !== undefined && status.version !== undefined && <small>from revision {revision}</small>}
+          {status.incomplete && <small>not fully applied</small>}
+          {revision !== undefined && status.version !== undefined && nextVersion === undefined && (
+            <small>from revision {revision}</small>
+          )}
           {source.namespace !== undefined && <small>in namespace {oneLine(source.namespace, 80)}</small>}
         </dd>
       </div>
@@ -135,7 +139,7 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
           {why === undefined
             ? "None"
             : next === undefined
-              ? "The files in the source"
+              ? oneLine(nextVersion ?? "The files in the source", 160)
               : oneLine(describeChart(next), 160)}
           {why !== undefined && <small>{why}</small>}
         </dd>

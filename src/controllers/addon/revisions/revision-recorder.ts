@@ -10,6 +10,7 @@ import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.
 import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { withinInterval } from "../state/retry.ts";
 import { activeRender, type Decided } from "../versions/desired.ts";
+import { type AppliedVersion, appliedBefore } from "./applied-before.ts";
 import { EditBursts } from "./edit-bursts.ts";
 import { addonsLacking, leavingCopies, type Missing, withHidden, withLeaving } from "./hidden-objects.ts";
 import type { Retention } from "./retention.ts";
@@ -80,6 +81,8 @@ const RETRY = { baseMs: 2_000, maxMs: 5 * 60_000 } as const;
  * applying the new revision would delete them, whether for a rollback or in place of a node's outdated files.
  */
 export class RevisionRecorder {
+  /** See {@link appliedBefore}. */
+  appliedBefore: ReadonlyMap<string, AppliedVersion> = new Map();
   readonly #ports: RevisionRecorderPorts;
   readonly #burst: Burst;
   /** The digest of the desired set that the newest revision records. */
@@ -377,6 +380,7 @@ export class RevisionRecorder {
     };
     const { summary, isNew, total } = await store.record(draft, signal);
     this.#newest = summary;
+    this.appliedBefore = await appliedBefore(summary, store, signal);
     onRevision();
     if (!isNew) return;
     this.#made += 1;

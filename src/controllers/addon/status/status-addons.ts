@@ -1,12 +1,13 @@
 import type { EngineStatus } from "../../../engine/index.ts";
 import { isHeld } from "../../../engine/index.ts";
 import { addonOf, versionOfObjects } from "../../../manifest/index.ts";
-import { compareText, equalJson } from "../../../object/index.ts";
+import { compareText, equalJson, isLongRunning } from "../../../object/index.ts";
 import type { OmittedObject } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
-import { rowsByAddon } from "../health/addon-rows.ts";
+import { type DesiredRow, rowsByAddon } from "../health/addon-rows.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
+import type { AppliedVersion } from "../revisions/applied-before.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { Moves } from "../versions/coverage.ts";
 import { type Decisions, isUnderWay } from "../versions/decide.ts";
@@ -34,6 +35,8 @@ export interface AddonsInput {
   readonly awaitsFiles?: boolean;
   /** What is known about an add-on's last edit without its files. Set if this leader's are outdated. */
   readonly knownEditOf?: ((addon: string) => UnappliedEdit | undefined) | undefined;
+  /** The versions that still run in place of those that the newest revision could not apply. */
+  readonly appliedBefore?: ReadonlyMap<string, AppliedVersion> | undefined;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   /** Warnings to show in addition to the packages' own warnings. */
@@ -88,8 +91,6 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       );
       const renamedTo = [...new Set(declaring)].filter((other) => !files.some(({ addon }) => addon === other));
       const active = versionOf(name, input, asDeclared);
-      const manifests = (rows.get(name) ?? []).map(({ desired }) => desired.manifest);
-      const version = active.chart?.version ?? versionOfObjects(manifests);
       return {
         ...addonNamed(name, packages),
         state,
@@ -99,7 +100,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         converged,
         ready,
         ...active,
-        ...(version !== undefined && { version }),
+        ...runningVersion(active, rows.get(name) ?? [], input.appliedBefore?.get(name)),
         ...(renamedTo.length > 0 && { renamedTo }),
         ...(errorDigest && { errorDigest }),
         ...(held > 0 && { held }),
@@ -156,6 +157,27 @@ function versionOf(
     ...(version.kind === "revision" && { revision: version.revision.revision }),
     ...(chart && { chart }),
     ...(newest && !equalJson(newest, chart) && { nextChart: newest }),
+  };
+}
+
+/** The version that runs. It is the one `before` the active version for as long as that has not reached the workloads. */
+function runningVersion(
+  { chart, nextChart = chart }: Pick<AddonStatus, "chart" | "nextChart">,
+  rows: readonly DesiredRow[],
+  before: AppliedVersion | undefined,
+): Pick<AddonStatus, "version" | "nextVersion" | "chart" | "nextChart" | "incomplete"> {
+  const version = chart?.version ?? versionOfObjects(rows.map(({ desired }) => desired.manifest));
+  if (version === undefined) return {};
+  const behind = rows.filter(({ desired, live }) => desired.mode === "Reconcile" && live?.applied !== desired.digest);
+  if (before === undefined || behind.length === 0) {
+    const isRejected = behind.some(({ desired, failure }) => failure !== undefined && isLongRunning(desired.ref));
+    return { version, ...(isRejected && { incomplete: true }) };
+  }
+  if (before.version === version) return { version };
+  return {
+    version: before.version,
+    nextVersion: version,
+    ...(before.chart && nextChart && { chart: before.chart, nextChart }),
   };
 }
 

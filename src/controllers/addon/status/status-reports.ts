@@ -213,8 +213,12 @@ export interface AddonStatus extends Addon {
   readonly renamedTo?: readonly string[];
   /** The revision that the active version comes from. Absent if the active version comes from the source. */
   readonly revision?: number;
-  /** The chart's version, or else the version in the labels or images of the active manifests. */
+  /** The version that runs: the chart's, or else the one in the labels or images of the manifests. */
   readonly version?: string;
+  /** The version that Keelson is to apply, if the workloads still have `version`, for example because they were rejected. */
+  readonly nextVersion?: string;
+  /** A workload of `version` could not be applied. */
+  readonly incomplete?: true;
   /** The number of the add-on's objects whose deletion is blocked. */
   readonly held?: number;
   /** The chart of the add-on's active version. */

@@ -87,6 +87,7 @@ export interface StatusInput {
   readonly upgrades?: readonly UpgradeReport[];
   readonly warnings?: AddonsInput["warnings"];
   readonly knownEditOf?: AddonsInput["knownEditOf"];
+  readonly appliedBefore?: AddonsInput["appliedBefore"];
   readonly awaitsFiles?: boolean;
   /** Needed for the status of each file. */
   readonly overview?: StatusOverview;
