@@ -63,6 +63,8 @@ export interface PackageRecord<R = Render> {
   readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
   /** The uid of the package's Namespace when its hooks last ran. */
   readonly namespaceUid?: string | undefined;
+  /** The Namespace has this other uid now, and its objects were not restored. `doubt` is set if some of them were. */
+  readonly lostNamespace?: { readonly uid: string; readonly doubt?: string | undefined } | undefined;
   /** The objects that the package's hooks may have left in the cluster. */
   readonly hookObjects?: readonly HookRef[] | undefined;
 }

@@ -107,6 +107,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
     refreshed: v.optional(v.number()),
     aliases: v.optional(v.record(v.string(), v.string())),
     namespaceUid: v.optional(v.string()),
+    lostNamespace: v.optional(v.object({ uid: v.string(), doubt: v.optional(v.string()) })),
     hookObjects: v.optional(
       v.array(v.object(v.entriesFromList(["apiVersion", "kind", "namespace", "name"], v.string()))),
     ),

@@ -173,7 +173,7 @@ async function startServers(home: string, blocks: readonly Block[]): Promise<str
 function missingProgram(blocks: readonly Block[]): string | undefined {
   const uses = (pattern: RegExp): boolean => blocks.some(({ text }) => pattern.test(text));
   if (blocks.some(({ needsCluster }) => needsCluster) && findBinaries().kind !== "ready") return "kube-apiserver";
-  if (uses(/^helm |\boverrides?\b/m) && LACKS_PROGRAMS) return "Helm or kustomize";
+  if (uses(/^helm |^keelson refresh |\boverrides?\b/m) && LACKS_PROGRAMS) return "Helm or kustomize";
   if (uses(/^cosign /m) && !hasPrograms("cosign", "crane", "flux", "sops", "age-keygen", "git"))
     return "cosign, crane, flux, sops, age or git";
   if (uses(/upgrade-charts\.sh/) && spawnSync("jq", ["--version"]).status !== 0) return "jq";

@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
 import { chartOf, configMap, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
@@ -272,6 +272,147 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     await chart.keelson("refresh", "recreated");
 
     await chart.has("certificate", "1");
+  });
+
+  describe("after a restore of its Namespace", () => {
+    const CLAIM =
+      "---\n{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}\n";
+    const HOOKS = mark("password", "pre-install") + mark("migrated", "pre-upgrade");
+
+    /** Installs a chart, and simulates a new Namespace into which Velero has restored only these objects. */
+    async function restore(set: string, template: string, restored: readonly string[]) {
+      const chart = await install(set, VALUE + template);
+      await eventually("the Namespace is recorded", async () => (await chart.record()).namespaceUid, SLOW);
+      await chart.has("a", "1");
+      await eventually("it has a revision", async () => (await chart.daemon().status())?.revision, SLOW);
+      const password = await chart.value("password");
+      await chart.restart(async (stored) => {
+        const labels = { "velero.io/restore-name": "nightly" };
+        for (const path of restored) await admin.patch(`/api/v1/namespaces/${set}/${path}`, { metadata: { labels } });
+        if (password && !restored.includes("configmaps/password")) await admin.delete(`${chart.configMaps}/password`);
+        Object.assign(stored, { namespaceUid: "an earlier one" });
+      });
+      return { chart, password };
+    }
+
+    it.each([
+      ["restored-all", CLAIM + HOOKS, ["persistentvolumeclaims/data", "configmaps/password"]],
+      [
+        "restored-plain",
+        mark("setup", "post-install", "helm.sh/hook-delete-policy: hook-succeeded") + mark("migrated", "pre-upgrade"),
+        ["configmaps/a"],
+      ],
+    ])("upgrades, and warns of nothing: %s", async (set, template, restored) => {
+      const { chart, password } = await restore(set, template, restored);
+      await eventually(
+        "the new uid is stored",
+        async () => (await chart.record()).namespaceUid !== "an earlier one",
+        SLOW,
+      );
+      expect(JSON.stringify(await chart.daemon().status())).not.toContain("recreated");
+
+      chart.change("2");
+
+      await chart.has("a", "2");
+      expect([await chart.value("password"), await chart.value("migrated")]).toEqual([password, expect.any(String)]);
+    });
+
+    it("asks if the volume came back without the password of its hook", async () => {
+      const { chart } = await restore("restored-some", CLAIM + HOOKS, ["persistentvolumeclaims/data"]);
+      await chart.reports("PersistentVolumeClaim data was restored, but not ConfigMap password");
+
+      chart.change("2");
+      await chart.reports("keelson adopt helm/restored-some");
+      expect(await chart.value("a")).toBe("1");
+      await chart.keelson("adopt", "helm/restored-some");
+
+      await chart.has("a", "2");
+      expect([await chart.value("password"), await chart.value("migrated")]).toEqual([undefined, expect.any(String)]);
+    });
+  });
+
+  describe("with a password that it looks up", () => {
+    const SECRET = `---
+{apiVersion: v1, kind: Secret, metadata: {name: s}, data: {password: {{ dig "data" "password" (randAlphaNum 8 | b64enc) (lookup "v1" "Secret" .Release.Namespace "s") | quote }} }}
+`;
+
+    /** Installs and pauses a chart, and edits its Secret. */
+    async function rotate(set: string, more = "") {
+      const chart = await install(set, VALUE + SECRET + more);
+      const path = `/api/v1/namespaces/${set}/secrets/s`;
+      await chart.daemon().converged();
+      await chart.keelson("pause", set);
+      await chart.daemon().statusWhere("the pause", ({ pauses }) => pauses?.length === 1);
+      await admin.patch(path, { data: { password: btoa("rotated") } });
+      return { chart, password: async () => atob((await admin.find(path)).data.password) };
+    }
+
+    it("keeps an edit for a refresh, also while its hook fails", async () => {
+      const { chart, password } = await rotate("rotated", GENERATED + job("migrate", "pre-upgrade"));
+      const generated = await chart.value("generated");
+
+      await chart.keelson("refresh", "rotated");
+      await chart.keelson("unpause", "rotated");
+      const failed = await chart.hook("migrate");
+      await chart.finish("migrate", false);
+      await chart.drift("a");
+      await chart.has("a", "1");
+      expect(await password()).toBe("rotated");
+      await chart.keelson("retry", "rotated");
+      await chart.hook("migrate", failed);
+      await chart.finish("migrate");
+
+      await eventually("it is upgraded", async () => (await chart.value("generated")) !== generated, SLOW);
+      await chart.daemon().converged();
+      expect(await password()).toBe("rotated");
+    });
+
+    it("keeps an edit for an upgrade that waited for the same pause, and reverts later drift", async () => {
+      const { chart, password } = await rotate("rotated-upgrade");
+      chart.change("2");
+      await chart.reports("the end of its pause");
+
+      await chart.keelson("unpause", "rotated-upgrade");
+
+      await chart.has("a", "2");
+      expect(await password()).toBe("rotated");
+      await admin.patch("/api/v1/namespaces/rotated-upgrade/secrets/s", { data: { password: btoa("drift") } });
+      await eventually("drift is reverted", async () => (await password()) === "rotated", SLOW);
+    });
+  });
+
+  it("names the version that still runs if a workload is rejected, also after a restart", async () => {
+    // A Deployment's selector is immutable, so each change of `v` is rejected.
+    const deployment = (name: string, v: string, tag: string) => `---
+{apiVersion: apps/v1, kind: Deployment, metadata: {name: ${name}, namespace: rejected, labels: {addonmanager.kubernetes.io/mode: Reconcile}}, spec: {replicas: 0, selector: {matchLabels: {v: '${v}'}}, template: {metadata: {labels: {v: '${v}'}}, spec: {containers: [{name: c, image: 'example.test/a:${tag}'}]}}}}
+`;
+    const filesOf = (v: string) => ({
+      "agent.yaml": deployment("agent", v, `${v}.0.0`),
+      "half.yaml": deployment("half-a", v, `${v}.0.0`) + deployment("half-b", "same", `${v}.0.0`),
+      "p/chart/Chart.yaml": `{apiVersion: v2, name: web, version: ${v}.0.0}`,
+    });
+    const chart = await install("rejected", deployment("web", "{{ .Chart.Version }}", "latest"), filesOf("1"));
+    await chart.daemon().converged();
+    await chart.daemon().statusWhere("a revision", ({ revision }) => revision !== undefined);
+    const namesWhatRuns = () =>
+      eventually(
+        "the status names what runs",
+        async () => {
+          const { out } = await chart.keelson("status");
+          expect(out).toContain("agent.yaml: failed; version 1.0.0 is still active, not 2.0.0");
+          expect(out).toContain("rejected: failed; web 1.0.0 is still active, not 2.0.0");
+          return expect(out).toContain("half.yaml: failed; version 2.0.0 is not fully applied");
+        },
+        SLOW,
+      );
+
+    for (const [path, text] of Object.entries(filesOf("2"))) chart.daemon().write(path, text);
+
+    await namesWhatRuns();
+    await chart.restart(() => undefined);
+    chart.daemon().write("z.yaml", file(reconciled(object("v1", "ConfigMap", "rejected-y"))));
+    await chart.reports("rejected-y");
+    await namesWhatRuns();
   });
 
   it("only adds objects for a new API if it uses lookup", async () => {

@@ -12,6 +12,7 @@ import type { RevisionStore } from "../../history/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import { suspendedByImport, suspendedByInvalidPauses } from "./control/suspension.ts";
+import { isRefreshed } from "./install/next-step.ts";
 import { packageSteps } from "./install/package-steps.ts";
 import { changeEntry, type Entry } from "./journal-entries.ts";
 import { loopStatus } from "./loop-status.ts";
@@ -148,6 +149,9 @@ export class AddonLoop {
     if (isNewImport && control.suspended !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
     const active = stored === undefined ? undefined : activeRevisionsOf(stored ?? undefined);
     await versions.onControl(control, active, wereIgnored(stored ?? undefined) ? [] : active);
+    // A pending refresh suspends writes until the chart is rendered. That must begin before the chart's pause ends.
+    if (packages.states.some(({ record, situation }) => isRefreshed(record, situation)))
+      await this.parts.pipeline.update();
     endPauses();
     await this.parts.pipeline.onEnvironment(control.environment, this.#signal);
     // Update the packages, because a new or removed pin changes whether a package may be rendered.

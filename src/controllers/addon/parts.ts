@@ -251,7 +251,7 @@ export class SetParts {
         if (input !== undefined) this.versions.onEnforced(input);
         // The engine does not have the new objects yet, so keep the writes suspended that the hooks in `before` suspended.
         // Otherwise the engine would treat the hooks' changes as drift, and restore the old objects.
-        this.pauses.suspend("hooks", suspendedByHooks(before, this.versions.enforced));
+        this.pauses.suspend("hooks", suspendedByHooks(this.engine, before, this.versions.enforced));
       },
       isSearching: true,
       ...(intervalMs !== undefined && { maxRetryMs: intervalMs }),
@@ -377,7 +377,7 @@ export class SetParts {
       isRecorded: () => this.revisions === undefined || this.revisions.revisionOf(this.engine.desired) !== undefined,
       onPinChange: (change) => this.#noteChange(pinEntry(change, clock.now())),
       onDeclared: () => {
-        this.pauses.suspend("hooks", suspendedByHooks(this.versions.enforced));
+        this.pauses.suspend("hooks", suspendedByHooks(this.engine, this.versions.enforced));
         onDeclared();
       },
       onError: onDeclareError,

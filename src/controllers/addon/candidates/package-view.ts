@@ -88,11 +88,17 @@ export interface PackageView extends PackageContent {
   /** The Kubernetes object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
   /**
-   * Keelson does not write the package's objects before this time, in milliseconds since the epoch. Set in two cases:
+   * Keelson does not write the package's objects before this time, in milliseconds since the epoch. Set in these cases:
    * - A `pre-*` Helm hook is running.
    * - The files were reverted to those of an earlier render, and Keelson has yet to check which render runs.
+   * - The chart is being rendered for a `keelson refresh`.
    */
   readonly yieldsUntil?: number | undefined;
+  /**
+   * Drift in the chart's Secrets is not reverted, because its next render may look them up or has done so. The active render
+   * would put back a password that a user has rotated.
+   */
+  readonly keepsSecretEdits?: boolean;
   /** True for valid release manifests, which need neither Helm nor kustomize. */
   readonly rendersAtOnce?: boolean;
   readonly chart?: ChartVersion | undefined;

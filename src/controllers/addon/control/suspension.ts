@@ -1,5 +1,5 @@
 // Suspends writes for reasons other than a valid pause.
-import { type PausedUntil, UNTIL_PACKAGE_PROCEEDS, UNTIL_RESUMED } from "../../../engine/index.ts";
+import { type Engine, type PausedUntil, UNTIL_PACKAGE_PROCEEDS, UNTIL_RESUMED } from "../../../engine/index.ts";
 import type { RevisionStore } from "../../../history/index.ts";
 import { refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
@@ -56,19 +56,28 @@ export function suspendedByUnknownVersions(decisions: Decisions): PausedUntil | 
  *
  * Writes to release manifests are also suspended for the moment in which they replace a revision. If the rollback was made
  * during a pause, that revision has never been applied.
+ *
+ * See also `PackageView.keepsSecretEdits`. A Secret that is missing, or whose manifest has changed, is still written.
  */
-export function suspendedByHooks(...all: readonly (Decided | undefined)[]): PausedUntil | undefined {
-  const ends = new Map<string | undefined, number>();
+export function suspendedByHooks(
+  engine: Pick<Engine, "object">,
+  ...all: readonly (Decided | undefined)[]
+): PausedUntil | undefined {
+  const [ends, withEdits] = [new Map<string | undefined, number>(), new Set<string | undefined>()];
   for (const { directory, decisions } of all.filter((each) => each !== undefined))
-    for (const { name, yieldsUntil, rendersAtOnce } of directory.packages) {
+    for (const { name, yieldsUntil, rendersAtOnce, keepsSecretEdits } of directory.packages) {
       const { stage, version } = decisions.of(name);
       const isLeaving = rendersAtOnce === true && stage === "rendering" && version.kind === "revision";
       const end = isLeaving ? UNTIL_PACKAGE_PROCEEDS : yieldsUntil;
       if (end !== undefined && stage !== "pinned") ends.set(name, end);
+      if (keepsSecretEdits === true) withEdits.add(name);
     }
-  if (ends.size === 0) return undefined;
-  return ({ kind }, file = "", of) =>
-    of?.digest === undefined || isFromCrds({ origin: { file } }) || kind === "Namespace"
-      ? undefined
-      : ends.get(of.addon);
+  if (ends.size + withEdits.size === 0) return undefined;
+  return (ref, file = "", of) => {
+    if (of?.digest === undefined || isFromCrds({ origin: { file } }) || ref.kind === "Namespace") return undefined;
+    const live = ref.kind === "Secret" && withEdits.has(of.addon) ? engine.object(refKey(ref))?.live : undefined;
+    // A Secret that a user has replaced has no digest.
+    const isKept = live !== undefined && (live.applied ?? of.digest) === of.digest;
+    return isKept ? UNTIL_PACKAGE_PROCEEDS : ends.get(of.addon);
+  };
 }

@@ -184,7 +184,7 @@ async function restore(earlier: readonly ManifestObject[], context: HookContext)
 }
 
 /** A hook's delete policies. Empty for a CRD, which Helm never deletes either. */
-function policiesOf(hook: ManifestObject): readonly string[] {
+export function policiesOf(hook: ManifestObject): readonly string[] {
   if (hook.kind === "CustomResourceDefinition") return [];
   const written = treeOf(hook).metadata.annotations?.["helm.sh/hook-delete-policy"] ?? "before-hook-creation";
   return written.split(",").map((policy) => policy.trim().toLowerCase());

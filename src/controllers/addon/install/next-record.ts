@@ -10,10 +10,11 @@ import type { ChangeContext } from "./change-context.ts";
 import { unlessGone } from "./hook-objects.ts";
 import { isSameRender } from "./kept-versions.ts";
 import { leftoverVersion, withLiveHookSecrets } from "./leftover-passwords.ts";
-import { hasLostNamespace, isRefreshed, isUpgradeDue, type Situation } from "./next-step.ts";
+import { hasNewNamespace, isRefreshed, isUpgradeDue, needsNamespaceCheck, type Situation } from "./next-step.ts";
 import { dataObjectsOf } from "./passwords.ts";
 import { type AliasedPackage, detailsOf, needsMasking, synced } from "./record-sync.ts";
 import { latestOf, uninstalled, withRender } from "./records.ts";
+import { fateOfNamespace } from "./recreated-namespace.ts";
 import { earlierOf, movedBack, returnedRecord, returnedToAdopted } from "./returned-record.ts";
 import { locate, mapInParallel } from "./take-over-managers.ts";
 
@@ -31,14 +32,40 @@ export async function syncedRecord(
       render && needsMasking(render, found) ? await (await ports.programs()).masked(render, found, term) : render,
       found,
     );
-  const namespaceUid = record.namespaceUid ?? (record.run ? undefined : ports.situation().namespaceUid);
   return {
     ...record,
-    namespaceUid,
+    ...(await namespaceFacts(record, ports.situation(), term)),
     isOrphaning: undefined,
     active: await sync(record.active),
     next: await sync(record.next),
   };
+}
+
+/** Records the uid of the package's Namespace. A new uid replaces the known one only if the objects were restored. */
+async function namespaceFacts(
+  record: PackageRecord,
+  situation: Situation,
+  term: Term,
+): Promise<Pick<PackageRecord, "namespaceUid" | "lostNamespace">> {
+  const { namespaceUid: uid } = situation;
+  if (uid === undefined || !needsNamespaceCheck(record, situation))
+    return { namespaceUid: record.namespaceUid ?? (record.run ? undefined : uid) };
+  const { kind, doubt } = await fateOfNamespace(record, term);
+  return kind === "restored" ? { namespaceUid: uid, lostNamespace: undefined } : { lostNamespace: { uid, doubt } };
+}
+
+/**
+ * Accepts a new Namespace before a render, unless the package was lost with the old one. Checks the objects again, because a
+ * restore may have ended since the last check. If the answer is unclear, only `keelson adopt` allows an upgrade.
+ */
+async function withRestoredNamespace(record: PackageRecord, situation: Situation, term: Term): Promise<PackageRecord> {
+  if (!hasNewNamespace(record, situation)) return record;
+  const { kind, doubt } = await fateOfNamespace(record, term);
+  if (doubt !== undefined && acceptedRelease(situation) === undefined) {
+    const message = `${doubt}. Nothing was written: restore the rest, or upgrade without it with keelson adopt helm/${record.name}. For a new installation, delete what was restored`;
+    throw new KeelsonError("Refused", message);
+  }
+  return kind === "lost" ? record : { ...record, namespaceUid: situation.namespaceUid, lostNamespace: undefined };
 }
 
 /**
@@ -179,8 +206,9 @@ export async function renderedRecord(
   const isMoved = active !== undefined && active.namespace !== namespace;
   // If the first installation's post-install hooks did not finish, install again: an upgrade would skip those hooks.
   const isUnfinished = active?.input === found.input && owesHooks === true && active.isUpgrade !== true;
-  const isGone = hasLostNamespace(record, situation) || (await isDeletedByRollback(record, situation.running, term));
-  if (!isMoved && !isUnfinished && !isGone) return change(record);
+  const checked = isMoved ? record : await withRestoredNamespace(record, situation, term);
+  const isGone = hasNewNamespace(checked, situation) || (await isDeletedByRollback(record, situation.running, term));
+  if (!isMoved && !isUnfinished && !isGone) return change(checked);
   // Clear `isInstalled` so that the package is rendered as a fresh installation. Restore it afterwards: the active render is
   // still installed, and the user may revert the files to it.
   const changed = await change({ ...record, isInstalled: false });

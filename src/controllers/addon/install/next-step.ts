@@ -131,10 +131,8 @@ function renderStep(record: PackageRecord, found: AliasedPackage, situation: Sit
  * Whether the record must be updated for a change that needs no render, such as a moved folder. Such a change is stored
  * even while the package is pinned or a hook runs.
  */
-export function needsSync(
-  record: PackageRecord,
-  { found, isBeingWritten, isFollowing, namespaceUid }: Situation,
-): boolean {
+export function needsSync(record: PackageRecord, situation: Situation): boolean {
+  const { found, isBeingWritten, isFollowing, namespaceUid } = situation;
   const { active, next, run, isMigrating } = record;
   const latest = latestOf(record);
   if (found?.kind !== "valid" || isUnmanaged(found) || isBeingWritten || isMigrating === true || latest === undefined)
@@ -142,6 +140,7 @@ export function needsSync(
   if (record.isRestored === true) return false;
   if (record.isOrphaning === true || isBehind(active, found) || isBehind(next, found)) return true;
   if (latest.input === found.input && lacksAlias(record, found)) return true;
+  if (needsNamespaceCheck(record, situation)) return true;
   const lacksUid =
     run === undefined && record.namespaceUid === undefined && namespaceUid !== undefined && hasSetupHooks(record);
   return isFollowing && (lacksUid || (latest.skipsHooks === true) !== (found.descriptor.spec.hooks === "Skip"));
@@ -151,8 +150,15 @@ function lacksAlias({ aliases }: PackageRecord, { input, aliasOf }: AliasedPacka
   return aliasOf !== undefined && aliases?.[aliasOf] !== input;
 }
 
-/** Whether the package's Namespace was deleted, together with everything that its hooks had created there. */
-export function hasLostNamespace(record: PackageRecord, { namespaceUid }: Situation): boolean {
+/** Whether Keelson has yet to check if a new Namespace was restored. That waits for a pause, which may cover the restore. */
+export function needsNamespaceCheck(record: PackageRecord, situation: Situation): boolean {
+  const { isFollowing, isPaused, namespaceUid } = situation;
+  const isIdle = isFollowing && !isPaused && record.run === undefined;
+  return isIdle && hasNewNamespace(record, situation) && record.lostNamespace?.uid !== namespaceUid;
+}
+
+/** Whether the package's Namespace was recreated after its install hooks had run. */
+export function hasNewNamespace(record: PackageRecord, { namespaceUid }: Situation): boolean {
   return namespaceUid !== undefined && (record.namespaceUid ?? namespaceUid) !== namespaceUid && hasSetupHooks(record);
 }
 
@@ -252,6 +258,14 @@ export function obstacleOf(
   // dependencies, because a dependency may break during the pause. A plan ignores dependencies, so it has no `awaited`.
   if (isPaused && (found.tree ?? awaited ?? found.annotations?.[AFTER_ANNOTATION]) !== undefined) return "pause";
   return awaited === undefined ? undefined : "dependency";
+}
+
+/** Whether a chart is about to be rendered, or will be when its pause ends. */
+export function isAboutToRender(record: PackageRecord, situation: Situation): boolean {
+  if (record.active?.chart === undefined || !situation.isFollowing || situation.running !== undefined) return false;
+  const obstacle = obstacleOf(record, situation) ?? "pause";
+  const isBrief = obstacle === "dependency" && situation.isWaitBrief === true;
+  return (obstacle === "pause" || isBrief) && needsRender(record, situation);
 }
 
 /**

@@ -16,7 +16,7 @@ import { inputKey } from "../versions/digests.ts";
 import { stageOf } from "./live-objects.ts";
 import {
   hasDeleteHooks,
-  hasLostNamespace,
+  isAboutToRender,
   isRefreshed,
   isUnmanaged,
   mayReturn,
@@ -103,6 +103,7 @@ export function viewOf(found: FoundPackage, state: PackageState): PackageView {
     owesHooks: record.owesHooks,
     hook: startedHook(record),
     yieldsUntil: yieldsUntil(state),
+    keepsSecretEdits: keepsSecretEdits(state),
     rendersAtOnce: rendersAtOnce(found),
     chart: (active ?? record.next)?.chart,
     nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
@@ -159,7 +160,11 @@ function progressOf(
   const { active, run, isMigrating } = record;
   const waitsFor = obstacleOf(record, situation);
   if (waitsFor !== undefined) {
-    const awaited = { rejected: "keelson resume", dependency: situation.awaited, pause: "the end of its pause" };
+    const awaited = {
+      rejected: "a fix of the version that was rolled back",
+      dependency: situation.awaited,
+      pause: "the end of its pause",
+    };
     const isWaitBrief = waitsFor === "dependency" && situation.isWaitBrief === true;
     return { state: "progressing", message: `waiting for ${awaited[waitsFor]}`, waitsFor, isWaitBrief };
   }
@@ -192,14 +197,27 @@ function startedHook(record: PackageRecord): ObjectRef | undefined {
  * ends after `SLOW_HOOK_MS` if the hook's Pod has not started: the Pod may need a missing object that Keelson would
  * recreate.
  *
- * Writes also wait after the files were reverted to an earlier render: see {@link mayReturn}.
+ * Writes also wait after the files were reverted to an earlier render: see {@link mayReturn}. And they wait for the render of
+ * a `keelson refresh`, which must look up the objects as the user has left them.
  */
 function yieldsUntil({ record, situation, error }: PackageState): number | undefined {
   const [{ run }, { now, isFollowing }] = [record, situation];
-  if (error === undefined && mayReturn(record, situation)) return UNTIL_PACKAGE_PROCEEDS;
+  const isRefreshing = isRefreshed(record, situation) && isAboutToRender(record, situation);
+  if (error === undefined && (isRefreshing || mayReturn(record, situation))) return UNTIL_PACKAGE_PROCEEDS;
   if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
   if (run.pod === "started" && isFollowing) return UNTIL_PACKAGE_PROCEEDS;
   return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
+}
+
+/**
+ * See `PackageView.keepsSecretEdits`. After a `keelson refresh`, that lasts through waits and failures. For another upgrade it
+ * does not, because drift is reverted while an upgrade is stuck.
+ */
+function keepsSecretEdits({ record, situation, error }: PackageState): boolean {
+  const { active, next, run } = record;
+  if (active?.chart === undefined || !situation.isFollowing || situation.running !== undefined) return false;
+  if (isRefreshed(record, situation) || next?.input === active.input) return true;
+  return error === undefined && (isAboutToRender(record, situation) || (next !== undefined && run?.failures === 0));
 }
 
 /** Why the prune of a package's removed objects is held; undefined if it is not. Pure. */
@@ -298,7 +316,7 @@ function problemsOf(found: FoundPackage, { record, situation, error }: PackageSt
 }
 
 function warningsOf(active: Render | undefined, { record, situation, warning }: PackageState): readonly string[] {
-  const [{ name, run }, { now }] = [record, situation];
+  const [{ name, run, lostNamespace }, { now }] = [record, situation];
   const warnings = [...(active?.warnings ?? [])];
   warnings.push(...unreadWarnings(situation.found));
   for (const object of keptValuesOf(situation.found))
@@ -313,9 +331,11 @@ function warningsOf(active: Render | undefined, { record, situation, warning }: 
     warnings.push(
       `${describeHook(record, run)} has not ended after 10 minutes: check its Pod, or get past it with hooks: Skip`,
     );
-  if (run === undefined && hasLostNamespace(record, situation))
+  if (run === undefined && lostNamespace !== undefined && lostNamespace.uid === situation.namespaceUid)
     warnings.push(
-      `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`,
+      lostNamespace.doubt === undefined
+        ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
+        : `${lostNamespace.doubt}: restore the rest, or the next upgrade needs a confirmation`,
     );
   if (warning !== undefined)
     warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${warning}`);

@@ -18,7 +18,8 @@ function secretsOf(render: Pick<Render, "objects" | "hooks">): readonly Manifest
   return [...render.objects, ...render.hooks].filter(isSecret);
 }
 
-function isWithClaimTemplates({ kind, body }: ManifestObject): boolean {
+/** Whether an object is a StatefulSet with `volumeClaimTemplates`. */
+export function isWithClaimTemplates({ kind, body }: ManifestObject): boolean {
   const templates = kind === "StatefulSet" && fieldOf(fieldOf(parseJson(body), "spec"), "volumeClaimTemplates");
   return Array.isArray(templates) && templates.length > 0;
 }

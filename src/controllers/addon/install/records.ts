@@ -128,6 +128,7 @@ export function afterHooks(record: PackageRecord, { id, event }: HookRun): Packa
     owesHooks: true,
     isInstalled: true,
     namespaceUid: undefined,
+    lostNamespace: undefined,
   };
   return hasHooks(record.next, run.event) ? activated : afterHooks(activated, run);
 }

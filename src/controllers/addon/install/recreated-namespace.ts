@@ -1,0 +1,110 @@
+// A package's Namespace gets a new uid both if it is lost and if it is restored from a backup. Only its objects tell which.
+import { ifForbidden } from "../../../errors/index.ts";
+import type { HookRef, PackageRecord, Render } from "../../../history/index.ts";
+import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
+import { fieldOf, groupVersionKindOf, HOOK_MANAGER, type KubeObject } from "../../../object/index.ts";
+import type { Term } from "../../../runtime/index.ts";
+import { policiesOf, unlessGone } from "./hook-objects.ts";
+import { isWithClaimTemplates } from "./passwords.ts";
+import { hookKey, hookObjectsOf, hookRefs } from "./records.ts";
+import { keelsonEntries, mapInParallel } from "./take-over-managers.ts";
+
+/** The kinds in which an installation leaves data that a new one would not reproduce. */
+const DATA_KINDS: readonly string[] = ["Secret", "ConfigMap", "PersistentVolumeClaim"];
+const VELERO_LABEL = "velero.io/restore-name";
+/** The API server stamps a new object and its managedFields separately, in whole seconds. */
+const SAME_REQUEST_MS = 1_000;
+
+/** What has become of a package's objects. If only some came back, `doubt` names one of each group. */
+export type NamespaceFate =
+  | { readonly kind: "restored" | "lost"; readonly doubt?: undefined }
+  | { readonly kind: "unclear"; readonly doubt: string };
+
+interface Finding {
+  readonly ref: HookRef;
+  readonly isRestored: boolean;
+}
+
+/**
+ * Judges by the package's volumes and by the data that its hooks have left. If it has neither, one restored object is enough.
+ */
+export async function fateOfNamespace(record: PackageRecord, term: Term): Promise<NamespaceFate> {
+  const { active } = record;
+  if (active === undefined) return { kind: "lost" };
+  const objects = active.objects.filter((each) => namespaceOf(each) === active.namespace);
+  const volumes = objects.filter((each) => each.kind === "PersistentVolumeClaim" || isWithClaimTemplates(each));
+  const check = (all: readonly ManifestObject[]): Promise<readonly Finding[]> =>
+    mapInParallel(all, (object) => checkObject(object, active.namespace, term));
+  const data = [...(await check(volumes)), ...(await checkHooks(record, active, term))];
+  const restored = (data.length > 0 ? data : await check(objects)).find(({ isRestored }) => isRestored);
+  const lost = data.find(({ isRestored }) => !isRestored);
+  if (restored === undefined) return { kind: "lost" };
+  if (lost === undefined) return { kind: "restored" };
+  const [back, gone] = [restored, lost].map(({ ref }) => `${ref.kind} ${ref.name}`);
+  return {
+    kind: "unclear",
+    doubt: `the Namespace ${active.namespace} was recreated, and ${back} was restored, but not ${gone}`,
+  };
+}
+
+/** A hook's object counts as lost only if it had been created, was meant to stay, and is not created by an upgrade. */
+async function checkHooks(record: PackageRecord, active: Render, term: Term): Promise<readonly Finding[]> {
+  const keysOf = (matches: (hook: ManifestObject) => boolean): readonly string[] =>
+    hookRefs(active, active.hooks.filter(matches)).map(hookKey);
+  const temporary = keysOf(
+    (hook) =>
+      policiesOf(hook).includes("hook-succeeded") || hook.hooks?.some((event) => event.endsWith("-upgrade")) === true,
+  );
+  const created = record.hookObjects?.map(hookKey);
+  const expected = keysOf(({ hooks }) => hooks?.some((event) => event.endsWith("-install")) === true).filter(
+    (key) => !temporary.includes(key) && created?.includes(key) !== false,
+  );
+  const refs = hookObjectsOf(record).filter(
+    ({ kind, namespace }) => DATA_KINDS.includes(kind) && namespace === active.namespace,
+  );
+  const findings = await mapInParallel(refs, async (ref) => ({ ref, isRestored: cameBack(await read(ref, term)) }));
+  return findings.filter(({ ref, isRestored }) => isRestored || expected.includes(hookKey(ref)));
+}
+
+/** A StatefulSet also counts as restored if one of its first Pod's claims is. */
+async function checkObject(object: ManifestObject, namespace: string, term: Term): Promise<Finding> {
+  const { apiVersion, kind, name } = object;
+  const ref = { apiVersion, kind, namespace, name };
+  const claims = await mapInParallel(firstClaimsOf(object), (claim) =>
+    read({ apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: claim }, term).catch(ifForbidden),
+  );
+  return { ref, isRestored: cameBack(await read(ref, term)) || claims.some((live) => live && isMarkedAsCopy(live)) };
+}
+
+function firstClaimsOf(object: ManifestObject): readonly string[] {
+  const spec = object.kind === "StatefulSet" ? treeOf(object).spec : undefined;
+  const [templates, start = 0] = [fieldOf(spec, "volumeClaimTemplates"), fieldOf(fieldOf(spec, "ordinals"), "start")];
+  return Array.isArray(templates)
+    ? templates.map((each) => `${fieldOf(fieldOf(each, "metadata"), "name")}-${object.name}-${start}`)
+    : [];
+}
+
+/**
+ * Whether an object exists, and is not one that Keelson has created since. One that it has also changed since cannot be told
+ * from a restored one. That error is the safe one, because it never leads to an installation.
+ */
+function cameBack(live: KubeObject | undefined): boolean {
+  if (live === undefined) return false;
+  const { managedFields = [] } = live.metadata;
+  const own = [...keelsonEntries(live), ...managedFields.filter(({ manager }) => manager === HOOK_MANAGER)];
+  return isMarkedAsCopy(live) || !own.some(({ time }) => sinceCreation(time, live) <= SAME_REQUEST_MS);
+}
+
+function isMarkedAsCopy(live: KubeObject): boolean {
+  const { labels = {}, managedFields = [] } = live.metadata;
+  return VELERO_LABEL in labels || managedFields.some(({ time }) => sinceCreation(time, live) < -SAME_REQUEST_MS);
+}
+
+function sinceCreation(time: string | undefined, { metadata }: KubeObject): number {
+  return Date.parse(time ?? "") - Date.parse(String(metadata.creationTimestamp));
+}
+
+async function read(ref: HookRef, { client, signal }: Term): Promise<KubeObject | undefined> {
+  const resource = await client.discovery.find(groupVersionKindOf(ref), signal);
+  return resource?.namespaced ? client.get(resource, ref, { signal }).catch(unlessGone) : undefined;
+}
