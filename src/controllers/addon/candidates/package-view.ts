@@ -96,7 +96,7 @@ export interface PackageView extends PackageContent {
   readonly yieldsUntil?: number | undefined;
   /**
    * Drift in the chart's Secrets is not reverted, because its next render may look them up or has done so. The active render
-   * would put back a password that a user has rotated.
+   * would restore the password that a user has replaced.
    */
   readonly keepsSecretEdits?: boolean;
   /** True for valid release manifests, which need neither Helm nor kustomize. */

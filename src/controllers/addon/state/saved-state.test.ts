@@ -1,6 +1,6 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { decodeState, encodeState, type SavedState } from "./saved-state.ts";
+import { decodeState, encodeState, type SavedState, savedStateOf } from "./saved-state.ts";
 
 const state: SavedState & { readonly source: object } = {
   missing: {
@@ -84,4 +84,20 @@ describe("the encoded engine state", () => {
 
     expect(decodeState(bomb)).toBeUndefined();
   });
+});
+
+it.each([
+  ["without findings", { digest: "v1:a" }, [true, undefined, undefined]],
+  ["with findings", { digest: "v1:a", findings: [] }, [undefined, undefined, undefined]],
+])("counts objects that nothing hides as removed only for an early release's status (%s)", (_, held, expected) => {
+  const missing = [
+    { key: "removed", knownBroken: ["a.yaml"], sinceEmpty: false },
+    { key: "behind an error", knownBroken: [], sinceEmpty: false },
+    { key: "behind an empty source", knownBroken: ["a.yaml"], sinceEmpty: true },
+  ];
+  const state = encodeState({ kinds: [], confirmed: [], missing: { broken: ["a.yaml"], wasEmpty: false, missing } });
+
+  const read = savedStateOf({ state, "status.json": JSON.stringify({ held }) });
+
+  expect(read?.missing.missing.map(({ isRemoved }) => isRemoved)).toEqual(expected);
 });
