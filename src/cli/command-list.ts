@@ -32,6 +32,7 @@ import { showCommand } from "./commands/show.ts";
 import { sriovCommand } from "./commands/sriov.ts";
 import { sriovWebhookCommand } from "./commands/sriov-webhook.ts";
 import { statusCommand } from "./commands/status.ts";
+import { syncCommand } from "./commands/sync.ts";
 import { unpauseCommand } from "./commands/unpause.ts";
 import { valuesCommand } from "./commands/values.ts";
 import { versionCommand } from "./commands/version.ts";
@@ -59,6 +60,7 @@ export const COMMANDS: readonly Command[] = [
   fsckCommand,
   adoptCommand,
   pruneCommand,
+  syncCommand,
   retryCommand,
   refreshCommand,
   historyCommand,

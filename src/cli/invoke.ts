@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import type { KubectlFlagInput } from "../config/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
+import { isRemote } from "./artifact.ts";
 import type { BackedInvocation } from "./command.ts";
 import { ADDON_OPERAND, type Command, DIRECTORY_OPERAND, type Invocation } from "./command.ts";
 import type { CommandFlag } from "./flags/command-flags.ts";
@@ -81,7 +82,7 @@ function splitAddon({ command, operands, flags, host, backend }: InvokeOptions):
   if (at !== 1 || operands.length !== 1 || !/^[^/]+\/?$/.test(first)) return { operands, addon: operands[at] };
   const isNamed = flags.some(({ flag }) => flag.name === "filename" || flag.name === "addon-path");
   const configured = host.environment.ADDON_PATH?.trim() || backend?.settings.addonPath.default || "";
-  return isNamed || (!existsSync(first) && (existsSync(configured) || configured.startsWith("oci://")))
+  return isNamed || (!existsSync(first) && (existsSync(configured) || isRemote(configured)))
     ? { operands: [], addon: first }
     : { operands, addon: undefined };
 }
@@ -112,7 +113,9 @@ function readSettings(
         second === undefined
           ? "standard input is not supported; save it to a file"
           : `"${second}" is given too; use only one of DIR, -f and --addon-path`;
-      throw new KeelsonError("InvalidFlag", `DIR="${path}": ${why}`, { object: "DIR" });
+      throw new KeelsonError("InvalidFlag", `DIR="${path}": ${why}`.replace(/:\/\/\S*@(?!sha256:)/g, "://***@"), {
+        object: "DIR",
+      });
     }
     if (path !== undefined) flags.set("--addon-path", path);
   }

@@ -39,6 +39,7 @@ export {
   sriovPlan,
   sriovStatus,
   status,
+  sync,
   unpause,
   values,
   valuesOffline,

@@ -12,6 +12,7 @@ const UNINSTALL = [
 const LIST = ["To list the add-ons:  keelson status"];
 const SYNC = [
   "The daemon reconciles continuously.",
+  "To check the source now:    keelson sync",
   "To wait for it:             keelson wait",
   "To render a package again:  keelson refresh NAME",
   "Without a daemon:           keelson apply DIR",
@@ -36,7 +37,6 @@ const ADVICE: ReadonlyMap<string, readonly string[]> = new Map([
   ["remove", UNINSTALL],
   ["delete", UNINSTALL],
   ["template", ["To print the objects of a package:  keelson render DIR/NAME"]],
-  ["sync", SYNC],
   ["reconcile", SYNC],
   ["suspend", ["To pause an add-on:  keelson pause ADDON --for 1h", "To end the pause:    keelson unpause ADDON"]],
 ]);

@@ -95,7 +95,7 @@ it.each([
   ["upgrade", "apply"],
   ["uninstall", "plan"],
   ["remove", "plan"],
-  ["sync", "wait"],
+  ["reconcile", "sync"],
   ["reconcile", "refresh"],
   ["suspend", "pause"],
   ["logs", "status"],

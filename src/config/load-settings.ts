@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { KeelsonError } from "../errors/index.ts";
+import { isGitPath, parseGitReference } from "../source/index.ts";
 import type { Facts, Setting, SettingsCommand } from "./setting.ts";
 import type { Settings } from "./settings.ts";
 import { type KubectlFlagInput, parseKubectlFlags } from "./settings-kubectl.ts";
@@ -25,6 +26,8 @@ export interface SettingsSource {
 export function loadSettings(source: SettingsSource): Settings {
   const rows: readonly (readonly [string, Setting<unknown>])[] = Object.entries(SETTINGS);
   const settings = Object.fromEntries(rows.map(([key, setting]) => [key, readSetting(setting, source)])) as Settings;
+  // Reject a bad address before anything logs it, because it may contain a password.
+  if (isGitPath(settings.addonPath)) parseGitReference(settings.addonPath);
   if (settings.rollbackAfterMs > 0 && settings.revisions === 0)
     throw new KeelsonError("InvalidFlag", "--rollback-after needs revisions to go back to: remove --revisions 0", {
       object: "--rollback-after",

@@ -1,10 +1,20 @@
 import type { Setting, SettingsCommand } from "./setting.ts";
-import { OPTIONAL_PATH, PASS, SWITCH } from "./settings-kinds.ts";
-import { malformed, ok } from "./settings-values.ts";
+import { OPTIONAL_PATH, PASS, PATH, SWITCH } from "./settings-kinds.ts";
+import { malformed, ok, parseText } from "./settings-values.ts";
 
-// The settings for OCI artifacts and encrypted files.
+// The settings for Git, OCI artifacts and encrypted files.
 
 const READING: readonly SettingsCommand[] = [...PASS, "lint", "rbac"];
+
+export const ADDON_PATH: Setting<string> = {
+  flag: "--addon-path",
+  value: "DIR",
+  environment: ["ADDON_PATH"],
+  commands: READING,
+  ...PATH,
+  default: "/etc/kubernetes/addons",
+  help: "directory of manifests, read recursively; or git+https://HOST/REPOSITORY.git//FOLDER?ref=BRANCH; or oci://HOST/REPOSITORY:TAG",
+};
 
 export const VERIFY_KEYS: Setting<readonly string[]> = {
   flag: "--verify-key",
@@ -19,7 +29,7 @@ export const VERIFY_KEYS: Setting<readonly string[]> = {
   fallback: () => [],
   default: "none",
   accepts: "paths, separated by commas",
-  help: "cosign public keys (PEM); only an artifact that one of them signed is used",
+  help: "public keys of SSH (Git) or cosign (OCI); only a commit or artifact that one of them signed is used",
 };
 
 export const REGISTRY_CA: Setting<string | undefined> = {
@@ -48,4 +58,29 @@ export const SOPS: Setting<string | undefined> = {
   ...OPTIONAL_PATH,
   default: "sops on PATH",
   help: "sops, which decrypts encrypted files",
+};
+
+function gitFile(name: string, help: string): Setting<string | undefined> {
+  const variable = `KEELSON_GIT_${name.toUpperCase().replaceAll("-", "_")}`;
+  const names = { flag: `--git-${name}`, value: "FILE", environment: [variable] };
+  return { ...names, commands: READING, ...OPTIONAL_PATH, default: "your own Git set-up", help };
+}
+
+export const GIT_PASSWORD_FILE: Setting<string | undefined> = gitFile(
+  "password-file",
+  "token or password for git+https",
+);
+export const GIT_SSH_KEY: Setting<string | undefined> = gitFile("ssh-key", "private key for git+ssh");
+export const GIT_KNOWN_HOSTS: Setting<string | undefined> = gitFile("known-hosts", "host keys for git+ssh");
+export const GIT_CA: Setting<string | undefined> = gitFile("ca", "CA certificates (PEM) for git+https");
+
+export const GIT_USERNAME: Setting<string> = {
+  flag: "--git-username",
+  value: "NAME",
+  environment: ["KEELSON_GIT_USERNAME"],
+  commands: READING,
+  parse: parseText,
+  default: "git",
+  accepts: "a name",
+  help: "user name for --git-password-file",
 };

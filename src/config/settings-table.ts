@@ -3,7 +3,7 @@ import type { KubeconfigFlags } from "../kube/index.ts";
 import { LOG_LEVELS, type LogFormat, type LogLevel } from "../log/index.ts";
 import type { GroupVersionKind } from "../object/index.ts";
 import type { Setting, SettingsCommand } from "./setting.ts";
-import { REGISTRY_CA, REGISTRY_PLAIN_HTTP, SOPS, VERIFY_KEYS } from "./settings-delivery.ts";
+import * as delivery from "./settings-delivery.ts";
 import {
   CLUSTER,
   DURATION,
@@ -41,16 +41,8 @@ const CONTROLLERS: readonly values.ControllerName[] = ["addon", "sriov", "sriov-
  * property becomes a field of `Settings` and a row in `docs/reference/configuration.md`. Durations are in milliseconds.
  */
 export class SettingsTable {
-  readonly addonPath: Setting<string> = {
-    flag: "--addon-path",
-    value: "DIR",
-    environment: ["ADDON_PATH"],
-    commands: ["run", "plan", "apply", "lint", "rbac"],
-    ...PATH,
-    default: "/etc/kubernetes/addons",
-    help: "directory of manifests, read recursively, or an artifact: oci://HOST/REPOSITORY:TAG",
-  };
-  readonly verifyKeys: Setting<readonly string[]> = VERIFY_KEYS;
+  readonly addonPath: Setting<string> = delivery.ADDON_PATH;
+  readonly verifyKeys: Setting<readonly string[]> = delivery.VERIFY_KEYS;
   readonly overrides: Setting<readonly string[]> = OVERRIDES;
   readonly environment: Setting<readonly string[] | undefined> = ENVIRONMENT;
   /** Time from the start of one full reconciliation to the start of the next. At least 1000 ms. */
@@ -62,7 +54,7 @@ export class SettingsTable {
     parse: values.parseInterval,
     default: "60",
     accepts: "a number of seconds, or a duration such as 90s or 2m",
-    help: "time between full passes and between checks of an artifact's tag, at least a second; the TEST_ variable wins",
+    help: "time between full passes and between checks of a Git ref or an artifact's tag, at least a second; the TEST_ variable wins",
   };
   readonly leaderElect: Setting<values.LeaderElectMode> = {
     flag: "--leader-elect",
@@ -202,7 +194,7 @@ export class SettingsTable {
     commands: PASS,
     parse: values.parseText,
     fallback: () => undefined,
-    default: "the directory's path, or the artifact's repository",
+    default: "the directory's path, the Git repository and folder, or the artifact's repository",
     accepts: "any text",
     help: "a stable name for the directory, for pipelines whose checkout path changes",
   };
@@ -259,14 +251,19 @@ export class SettingsTable {
     ],
     default: "/var/lib/keelson, else the user's state directory",
     accepts: "a path",
-    help: "directory of the audit journal, and of cached charts and artifacts",
+    help: "directory of the audit journal, and of cached charts, commits and artifacts",
   };
   readonly helm: Setting<string | undefined> = HELM;
   readonly kustomize: Setting<string | undefined> = KUSTOMIZE;
-  readonly sops: Setting<string | undefined> = SOPS;
+  readonly sops: Setting<string | undefined> = delivery.SOPS;
+  readonly gitUsername: Setting<string> = delivery.GIT_USERNAME;
+  readonly gitPasswordFile: Setting<string | undefined> = delivery.GIT_PASSWORD_FILE;
+  readonly gitSshKey: Setting<string | undefined> = delivery.GIT_SSH_KEY;
+  readonly gitKnownHosts: Setting<string | undefined> = delivery.GIT_KNOWN_HOSTS;
+  readonly gitCa: Setting<string | undefined> = delivery.GIT_CA;
   readonly registryConfig: Setting<string | undefined> = REGISTRY_CONFIG;
-  readonly registryCa: Setting<string | undefined> = REGISTRY_CA;
-  readonly registryPlainHttp: Setting<boolean> = REGISTRY_PLAIN_HTTP;
+  readonly registryCa: Setting<string | undefined> = delivery.REGISTRY_CA;
+  readonly registryPlainHttp: Setting<boolean> = delivery.REGISTRY_PLAIN_HTTP;
   /** The address of the health and metrics endpoints; undefined disables them. */
   readonly httpAddress: Setting<values.HttpAddress | undefined> = {
     flag: "--http-address",

@@ -19,6 +19,7 @@ export type ErrorCode =
   | "DuplicateObject"
   | "LimitExceeded"
   | "RegistryUnavailable"
+  | "GitUnavailable"
   | "InvalidArtifact"
   | "InvalidSignature"
   | "NoDecryptionKey"
@@ -68,8 +69,12 @@ export const ERROR_CODES: Readonly<Record<ErrorCode, { readonly disposition: Dis
     DuplicateObject: { disposition: "user", meaning: "the same object is declared twice" },
     LimitExceeded: { disposition: "user", meaning: "an input is larger than the limit that protects the process" },
     RegistryUnavailable: { disposition: "transient", meaning: "the registry does not deliver the artifact" },
-    InvalidArtifact: { disposition: "user", meaning: "an artifact is empty, damaged, too large or not a directory" },
-    InvalidSignature: { disposition: "user", meaning: "no key of --verify-key has signed an artifact" },
+    GitUnavailable: { disposition: "transient", meaning: "the Git server does not deliver the ref" },
+    InvalidArtifact: {
+      disposition: "user",
+      meaning: "an artifact or commit is empty, damaged, too large or not a directory",
+    },
+    InvalidSignature: { disposition: "user", meaning: "no key of --verify-key has signed an artifact or commit" },
     NoDecryptionKey: { disposition: "user", meaning: "a file is encrypted, and sops or its key is missing" },
     // API server responses
     Unauthorized: { disposition: "user", meaning: "the API server does not accept the credentials (401)" },

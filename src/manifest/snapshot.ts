@@ -165,13 +165,13 @@ export type SnapshotState =
   | { readonly kind: "read" }
   | { readonly kind: "missing"; readonly error: string; readonly message: string };
 
-/** The OCI artifact that files came from. */
+/** The OCI artifact or Git commit that files came from. */
 export interface Artifact {
-  /** The digest of the artifact's OCI manifest: `sha256:HEX`. */
+  /** The digest of the artifact's OCI manifest, as `sha256:HEX`, or the commit's ID, without a prefix. */
   readonly digest: string;
-  /** The artifact's `org.opencontainers.image.revision` annotation, usually a Git commit. */
+  /** The artifact's `org.opencontainers.image.revision` annotation, or the commit as `BRANCH@sha1:ID`. */
   readonly revision?: string | undefined;
-  /** The artifact's `org.opencontainers.image.source` annotation, usually a Git repository. */
+  /** The artifact's `org.opencontainers.image.source` annotation, or the URL of the commit's repository. */
   readonly source?: string | undefined;
 }
 

@@ -185,7 +185,7 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
   keelson_artifact_info: {
     type: "gauge",
     labels: ["controller", "digest", "revision", "source"],
-    help: "1; its labels name the active OCI artifact.",
+    help: "1; its labels name the active Git commit or OCI artifact.",
   },
   keelson_package_state: {
     type: "gauge",

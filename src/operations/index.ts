@@ -32,6 +32,7 @@ export { type Confirmation, confirmationsOf, confirmPrune, unaskedDigest } from 
 export type * from "./control/reports.ts";
 export { requestResume, resume } from "./control/resume.ts";
 export { requestRetry, retry } from "./control/retry.ts";
+export { sync } from "./control/sync.ts";
 export { unpause } from "./control/unpause.ts";
 export { type AuditQuery, audit, followAudit, verifyAudit } from "./history/audit.ts";
 export type { DiffQuery } from "./history/diff.ts";

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import type { Settings } from "../config/index.ts";
 import type { SetOptions } from "../controllers/addon/index.ts";
-import { isArtifactPath } from "../source/index.ts";
+import { isRemotePath } from "../source/index.ts";
 import { sourceName } from "./artifact.ts";
 import type { OperationIo } from "./io.ts";
 import { prunePolicy } from "./prune-policy.ts";
@@ -19,7 +19,7 @@ export function setOptions(
     set: settings.set,
     environment: settings.environment,
     node: nodeOf(settings, io),
-    isRemote: isArtifactPath(settings.addonPath),
+    isRemote: isRemotePath(settings.addonPath),
     instance,
     intervalMs: settings.intervalMs,
     render: renderSettings(settings, io),

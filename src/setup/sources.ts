@@ -9,18 +9,20 @@ import {
   DESCRIPTOR_FILE,
   DirectorySource,
   ENVIRONMENTS_FOLDER,
-  isArtifactPath,
   isDescriptorPath,
+  isRemotePath,
   nodeFileSystem,
   parseDescriptor,
   ruleFor,
   withBundles,
   withOverrides,
 } from "../source/index.ts";
-import { artifactSource } from "./artifact.ts";
+import { remoteSource } from "./artifact.ts";
 import type { OperationIo } from "./io.ts";
 
-type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlaceholders">;
+type SourceIo = Pick<OperationIo, "environment"> &
+  Partial<Pick<OperationIo, "log">> &
+  Pick<SopsOptions, "onPlaceholders">;
 
 /**
  * The longest wait before Keelson acts on an override file that got shorter or disappeared. Such a file may be only half
@@ -28,12 +30,8 @@ type SourceIo = Pick<OperationIo, "environment"> & Pick<SopsOptions, "onPlacehol
  */
 const MAX_SHRINK_SETTLE_MS = 5_000;
 
-/** The daemon's directory or artifact of add-ons, with its overrides. */
+/** The daemon's directory, Git folder or artifact of add-ons, with its overrides. */
 export function addonSource(settings: Settings, { environment }: SourceIo, heartbeat?: Heartbeat): Source {
-  if (settings.verifyKeys.length > 0 && !isArtifactPath(settings.addonPath)) {
-    const message = `--verify-key checks only artifacts, and ${settings.addonPath} is a directory: use --addon-path oci://..., or remove the key`;
-    throw new KeelsonError("InvalidFlag", message, { object: "--verify-key" });
-  }
   const options = { root: settings.addonPath, fileSystem: withBundles(nodeFileSystem), heartbeat };
   return sourceOf(settings, options, { environment, isCached: true });
 }
@@ -44,14 +42,20 @@ function sourceOf(
   use: SourceIo & { readonly isCached: boolean },
 ): Source {
   const { addonPath, overrides, settleMs, pruneSettleMs } = settings;
-  const isArtifact = isArtifactPath(addonPath);
+  const isRemote = isRemotePath(addonPath);
+  if (settings.verifyKeys.length > 0 && !isRemote) {
+    const message = `--verify-key checks only artifacts and commits, and ${addonPath} is a directory: use --addon-path git+https://... or oci://..., or remove the key`;
+    // A command may inherit the variable from a shell or Pod that is set up for the daemon's source.
+    if (!use.isCached && use.environment.KEELSON_VERIFY_KEY) use.log?.warn(message);
+    else throw new KeelsonError("InvalidFlag", message, { object: "--verify-key" });
+  }
   const open = (options: DirectorySourceOptions): Source =>
-    isArtifact ? artifactSource(settings, options, use) : new DirectorySource(options);
+    isRemote ? remoteSource(settings, options, use) : new DirectorySource(options);
   const common = { settleMs, sops: sopsOf(settings, use) };
-  rejectOverlap([...(isArtifact ? [] : [addonPath]), ...overrides]);
+  rejectOverlap([...(isRemote ? [] : [addonPath]), ...overrides]);
   const shrinkSettleMs = Math.min(pruneSettleMs, MAX_SHRINK_SETTLE_MS);
   return withOverrides(
-    { ...given, ...common, environmentShrinkMs: isArtifact ? 0 : shrinkSettleMs },
+    { ...given, ...common, environmentShrinkMs: isRemote ? 0 : shrinkSettleMs },
     overrides.map((root) => ({ root, ...common, shrinkSettleMs })),
     open,
   );

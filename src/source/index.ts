@@ -1,7 +1,8 @@
 /**
  * # source: files to snapshots
  *
- * `directory/` scans and watches the add-on directory, and `artifact/` pulls it from an OCI registry. `packages/` finds
+ * `directory/` scans and watches the add-on directory, `artifact/` pulls it from an OCI registry, and `git/` from Git.
+ * `packages/` finds
  * packages, which are folders with a `keelson.yaml` descriptor. {@link TemplateFolder} renders Go templates.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
@@ -13,8 +14,8 @@
  */
 
 export { dockerConfigsFor } from "./artifact/docker-configs.ts";
-export { openArtifact } from "./artifact/open-artifact.ts";
-export { isArtifactPath, parseReference } from "./artifact/reference.ts";
+export { openArtifact, openGit } from "./artifact/open-artifact.ts";
+export { isRemotePath, parseReference } from "./artifact/reference.ts";
 export type { DirectoryFile } from "./bundles/bundle.ts";
 export { packBundle, partName } from "./bundles/bundle.ts";
 export { readDirectory } from "./bundles/read-directory.ts";
@@ -35,6 +36,7 @@ export type { FileSystem } from "./directory/file-system.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
 export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
+export { isGitPath, parseGitReference } from "./git/reference.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
 export { chartFolder, isStrayFile } from "./packages/chart-folder.ts";
 export { chartValues, withUnsetValues } from "./packages/chart-values.ts";

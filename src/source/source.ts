@@ -9,7 +9,7 @@ export interface SourceListener {
 }
 
 /**
- * The origin of the desired objects: a directory of manifests, or an OCI artifact. Both yield the same kind of
+ * The origin of the desired objects: a directory of manifests, an OCI artifact or a Git commit. All yield the same kind of
  * snapshot, so higher layers need not know which one is used.
  */
 export interface Source {

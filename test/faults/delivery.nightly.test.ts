@@ -204,7 +204,7 @@ describeWithControlPlane(
         const small = start({ under: ["prlimit", "--fsize=4000000"] });
         await small.untilLogged(/Revision 1:/);
         registry.push({ ...filesOf({ a: "2" }), noise: randomBytes(5e6) }, key);
-        await reports(small, "cannot keep the artifact");
+        await reports(small, "cannot keep the download");
         await repairs("a", "1");
         await small.end();
 

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
+import { isRemote } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { reportText } from "../print/report-text.ts";
@@ -47,7 +48,7 @@ function layoutOf({ host, options }: BackedInvocation, { path }: StatusReport): 
   return {
     isWhole: options.has("all") || options.has("addon"),
     columns: host.stdout.columns || Number(host.environment.COLUMNS) || undefined,
-    directory: path.startsWith("oci://") || existsSync(path) ? path : undefined,
+    directory: isRemote(path) || existsSync(path) ? path : undefined,
   };
 }
 

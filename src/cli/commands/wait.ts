@@ -3,7 +3,7 @@ import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";
-import { despiteFailedCheck, lackOfArtifact, parseDigest, rejectionOf, rejectionOfSource } from "../artifact.ts";
+import { despiteFailedCheck, lackOfArtifact, parseWanted, rejectionOf, rejectionOfSource } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -38,6 +38,7 @@ export const waitCommand: Command = {
       help: "converged: in sync; ready: in sync and healthy",
     },
     { name: "for-source", value: "DIR", help: "a local directory whose content must be what runs" },
+    { name: "commit", value: "SHA", help: "the Git commit that must be applied; at least seven digits" },
     { name: "digest", value: "DIGEST", help: "the OCI artifact that must be applied: sha256:HEX" },
     {
       name: "stable",
@@ -50,14 +51,14 @@ export const waitCommand: Command = {
   examples: [
     { args: "wait --for ready --timeout 5m", does: "in a script, after a change" },
     { args: "wait --for-source addons/", does: "after addons/ was copied to the nodes" },
+    { args: "wait --commit $(git rev-parse HEAD)", does: "after git push" },
     { args: "wait --digest $DIGEST --stable 10m", does: "before an artifact goes to the next stage" },
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "the condition is met" },
     {
       code: EXIT.user,
-      meaning:
-        "the artifact of --digest was rejected or rolled back, or DIR or the delivering ConfigMaps cannot be read",
+      meaning: "the commit or artifact was rejected or rolled back, or DIR or the delivering ConfigMaps cannot be read",
     },
     { code: EXIT.transient, meaning: "timed out, also if the daemon has stopped; the reason is on stderr" },
   ],
@@ -106,7 +107,7 @@ class Wait {
     this.delivered = new Delivered(invocation);
     this.#invocation = invocation;
     this.#steadyMs = steadyMs;
-    this.#digest = parseDigest(invocation.options.get("digest"));
+    this.#digest = parseWanted(invocation.options);
   }
 
   /**

@@ -2,7 +2,7 @@ import type { RevisionSummary } from "../../history/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { HistoryReport, RevisionDiffReport, RevisionReport } from "../../operations/index.ts";
-import { describeArtifact } from "../artifact.ts";
+import { artifactLabel, describeArtifact, shortArtifact } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import {
@@ -70,7 +70,7 @@ function rowsOfSet({ revisions }: HistoryReport): readonly TableRow[] {
     each.time,
     ...[each.objects, each.added, each.changed, each.removed].map(String),
     resultOf(each),
-    each.artifact === undefined ? each.cause : `${each.cause} (${each.artifact.revision ?? each.artifact.digest})`,
+    each.artifact === undefined ? each.cause : `${each.cause} (${shortArtifact(each.artifact)})`,
   ]);
   return [HEADINGS, ...rows];
 }
@@ -105,7 +105,7 @@ export function printRevision(report: RevisionReport, paint: Paint): string {
     ["Result:", resultOf(report)],
     ["Stored by:", report.instance],
     ["Digest:", report.digest],
-    ...(report.artifact === undefined ? [] : [["Artifact:", describeArtifact(report.artifact)]]),
+    ...(report.artifact === undefined ? [] : [[artifactLabel(report.artifact), describeArtifact(report.artifact)]]),
   ]);
   const rows = report.contents.map(({ object, mode, digest, ...place }) => [
     describeRef(object),

@@ -1,7 +1,7 @@
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { PlanReport, StepAction, StepReport } from "../../operations/index.ts";
-import { describeArtifact } from "../artifact.ts";
+import { artifactLabel, describeArtifact } from "../artifact.ts";
 import { countOf, formatPlace, formatTable, joinSections } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";
 import { printFieldChange } from "./field-change.ts";
@@ -50,7 +50,9 @@ export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { i
 /** Prints the notes of a plan, such as warnings, problems, held prunes, and paused or skipped objects. */
 export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = false): string {
   return joinSections([
-    report.artifact ? `${paint.strong("Artifact:")} ${escapeControls(describeArtifact(report.artifact))}\n` : "",
+    report.artifact
+      ? `${paint.strong(artifactLabel(report.artifact))} ${escapeControls(describeArtifact(report.artifact))}\n`
+      : "",
     printDaemon(report, paint),
     printServerWarnings(report, paint, isComplete),
     printWarnings(report, paint),

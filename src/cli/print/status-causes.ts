@@ -9,6 +9,7 @@ import {
   type StatusReport,
 } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
+import { isRemote } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { formatPlace } from "../terminal/table.ts";
@@ -144,8 +145,8 @@ export function nextSteps(addon: AddonStatus, own: StatusReport, directory: stri
     [
       problems.length > 0 || isRejected,
       "To check a fix",
-      // If the source is an OCI artifact, which cannot be edited, print the placeholder DIR for a local checkout.
-      `keelson plan ${directory.startsWith("oci://") ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
+      // If the source is a commit or an artifact, which cannot be edited, print the placeholder DIR for a local checkout.
+      `keelson plan ${isRemote(directory) ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
     ],
     [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
     [pins.length > 0, "To see its versions", `keelson history ${name}`],

@@ -12,7 +12,7 @@ import { appearanceOfAddon } from "../../dashboard/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import { addonOfItem, type OmittedReport, statusOfAddon } from "../../operations/index.ts";
-import { describeArtifact } from "../artifact.ts";
+import { artifactLabel, describeArtifact } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { countOf, formatPlace, formatSummary, formatTable, joinSections } from "../terminal/table.ts";
@@ -248,7 +248,7 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
     ...(report.set === "" ? [] : [["Set:", report.set]]),
     ["Directory:", report.path],
     ...overridePaths(report).map((path) => ["Overrides:", path]),
-    ...[report.artifact ?? []].flat().map((artifact) => ["Artifact:", describeArtifact(artifact)]),
+    ...[report.artifact ?? []].flat().map((artifact) => [artifactLabel(artifact), describeArtifact(artifact)]),
     ["Leader:", leaderText(report, isWhole)],
     ...(isWhole && revision !== undefined ? [["Revision:", String(revision)]] : []),
     ...(isWhole || report.daemon?.state !== "running" ? [["Written:", `${formatAge(report.updated, now)} ago`]] : []),

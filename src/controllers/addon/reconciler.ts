@@ -30,6 +30,7 @@ import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "./state/own-config-map.ts";
 import { savedStateOf } from "./state/saved-state.ts";
 import { SetClaim } from "./state/set-claim.ts";
+import { SyncResponder } from "./state/sync.ts";
 import { TermClients } from "./state/term-clients.ts";
 import { healthComponents } from "./status/health.ts";
 import { controllerMetrics } from "./status/metric-values.ts";
@@ -81,6 +82,8 @@ export class AddonController {
   #running: { readonly loop: AddonLoop; readonly lost: LostState } | undefined;
   /** The control ConfigMap as it was last seen. */
   #control: OwnConfigMap | undefined;
+  /** Set only during a leadership term. */
+  #sync: SyncResponder | undefined;
 
   /** Marks this instance as the only one that manages the add-ons. Set only during a leadership term. */
   #claim: SetClaim | undefined;
@@ -160,6 +163,7 @@ export class AddonController {
     const onControl = async (own: OwnConfigMap | undefined): Promise<void> => {
       const before = this.#control;
       this.#control = own;
+      this.#sync?.onControl(own);
       if (own === undefined && before !== undefined) isKept = lost.keepsControl(before);
       // A new ConfigMap waits for this answer too, because it may lack entries of the deleted one.
       if ((await isKept) && own === undefined) return;
@@ -258,11 +262,13 @@ export class AddonController {
       await waitFor(this.#prepare(loop, ours), ours.stopping);
       [this.#isLeading, this.#isPrepared] = [true, true];
       lost.begin(ours, claim);
+      this.#sync = new SyncResponder({ ...ours, source: this.#ports.source, signal: ours.stopping }, this.#names);
+      this.#sync.onControl(this.#control);
       await this.#reconcile(loop, ours);
     } catch (error) {
       if (!term.stopping.aborted) throw writing.signal.aborted ? writing.signal.reason : error;
     } finally {
-      this.#isLeading = false;
+      [this.#isLeading, this.#sync] = [false, undefined];
       // If another instance has taken over, do not overwrite the status that it writes.
       if (isKeelsonError(writing.signal.reason, "NotLeader", "AnotherInstance")) this.#claim = undefined;
     }

@@ -1,8 +1,10 @@
 // Explains why an add-on is not in sync and ready, and what to do. The add-on's state is read from the status report, not
 // computed here. Pure.
+
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { confirmationOf, describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
+import { isRemotePath } from "../../source/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 
@@ -69,7 +71,7 @@ function errors(input: CauseInput): readonly Cause[] {
       detail: problem.message,
       ...("file" in problem && { file: problem.file, line: problem.line }),
       remedy: `${running} Fix the error: Keelson reads the change by itself.`,
-      commands: [command(input, "To check a fix", "plan", own.path.startsWith("oci://") ? "DIR" : own.path)],
+      commands: [command(input, "To check a fix", "plan", isRemotePath(own.path) ? "DIR" : own.path)],
     }));
 }
 

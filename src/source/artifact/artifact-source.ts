@@ -1,44 +1,46 @@
-import { Limiter, linkedController, Signal } from "../../async/index.ts";
+import { type Clock, Limiter, linkedController, Signal } from "../../async/index.ts";
 import { isAborted } from "../../errors/index.ts";
 import { buildProblem, contentDigest, type ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource, type DirectorySourceOptions } from "../directory/directory-source.ts";
 import type { Source, SourceListener } from "../source.ts";
 import { fileSystemOf, TREE_ROOT } from "./file-tree.ts";
-import { unavailable } from "./http.ts";
-import { CHECK_WITHIN_MS, Puller, type PullerOptions, type PullFailure } from "./puller.ts";
-import type { Unpacked } from "./unpack.ts";
+import { CHECK_WITHIN_MS, type Pulled, Puller, type PullFailure, type Remote } from "./puller.ts";
 
 /** Settings of an {@link ArtifactSource}. */
-export interface ArtifactSourceOptions extends PullerOptions {
-  /** The average interval at which the registry is polled for the tag's current digest. */
+export interface ArtifactSourceOptions {
+  readonly clock: Clock;
+  /** The average interval at which the remote is asked for its current version. */
   readonly intervalMs: number;
   /** How the artifact's files are read. */
   readonly files: Omit<DirectorySourceOptions, "root">;
 }
 
 /**
- * How long to wait for the registry at startup, after becoming leader, and before a prune. After this time, the caller gets
+ * How long to wait for the remote at startup, after becoming leader, and before a prune. After this time, the caller gets
  * the files of the last valid artifact, and the pull continues in the background.
  */
 const PULL_WAIT_MS = 10_000;
 const MAX_RETRY_AFTER_MS = 15 * 60_000;
 
-/** A source that reads the add-on directory from an OCI artifact. Every snapshot has the files of exactly one artifact. */
-export class ArtifactSource implements Source {
+/** Reads the add-on directory from an OCI artifact or a Git commit. Every snapshot has the files of exactly one of them. */
+export class ArtifactSource<T extends Pulled> implements Source {
   readonly #options: ArtifactSourceOptions;
-  readonly #puller: Puller;
+  readonly #puller: Puller<T>;
   readonly #files: DirectorySource;
   readonly #checks: Limiter = new Limiter(1);
   readonly #reads: Limiter = new Limiter(1);
   readonly #wake: Signal = new Signal();
   /** The artifact that {@link #files} reads. It is replaced only between two scans. */
-  #shown: Unpacked | undefined;
+  #shown: T | undefined;
   #last: { readonly key: string; readonly snapshot: ManifestSnapshot } | undefined;
   #watch: { readonly listener: SourceListener; delivered: number } | undefined;
 
-  constructor(options: ArtifactSourceOptions) {
+  constructor(open: (warn: (message: string) => void) => Remote<T>, options: ArtifactSourceOptions) {
     this.#options = options;
-    this.#puller = new Puller(options, (message) => this.#watch?.listener.onWarning(message));
+    this.#puller = new Puller(
+      open((message) => this.#watch?.listener.onWarning(message)),
+      options.clock,
+    );
     const fileSystem = fileSystemOf(() => this.#shown?.tree);
     this.#files = new DirectorySource({ ...options.files, root: TREE_ROOT, fileSystem, settleMs: 0 });
   }
@@ -49,7 +51,7 @@ export class ArtifactSource implements Source {
   }
 
   /**
-   * Checks the registry for the tag's current digest, and returns a snapshot. If the registry does not respond in time, the
+   * Asks the remote for its current version, and returns a snapshot. If the remote does not respond in time, the
    * snapshot has the files of the last valid artifact, and `failure` is set.
    */
   async scanNow(signal: AbortSignal): Promise<ManifestSnapshot> {
@@ -61,7 +63,10 @@ export class ArtifactSource implements Source {
       unlink();
     });
     if (isLate === true) {
-      this.#puller.failure ??= { error: unavailable(`the registry has not responded within ${PULL_WAIT_MS / 1000} s`) };
+      const { remote } = this.#puller;
+      this.#puller.failure ??= {
+        error: remote.unavailable(`${remote.server} has not responded within ${PULL_WAIT_MS / 1000} s`),
+      };
       checked.then(() => this.#publish(signal)).catch(() => {});
     }
     return this.#publish(signal);
@@ -72,7 +77,7 @@ export class ArtifactSource implements Source {
     this.#watch = { listener, delivered: 0 };
     try {
       for (let round = 0; ; round += 1) {
-        files.heartbeat?.expect("checking the registry", 3 * CHECK_WITHIN_MS);
+        files.heartbeat?.expect(`checking ${this.#puller.remote.server}`, 3 * CHECK_WITHIN_MS);
         await (round === 0 ? this.scanNow(signal) : this.load(signal));
         const pauseMs = this.#pauseMs(round);
         files.heartbeat?.expect("waiting for the next check", pauseMs + CHECK_WITHIN_MS);
@@ -122,7 +127,7 @@ export class ArtifactSource implements Source {
       const key = JSON.stringify([files.sequence, current?.artifact, failure?.error.message, failure?.rejected]);
       if (key !== this.#last?.key) {
         const sequence = (this.#last?.snapshot.sequence ?? 0) + 1;
-        const root = this.#options.reference.text;
+        const root = this.#puller.remote.address;
         const snapshot = { ...files, root, sequence, ...(current && { artifact: current.artifact }) };
         this.#last = { key, snapshot: failure === undefined ? snapshot : withFailure(snapshot, failure) };
       }

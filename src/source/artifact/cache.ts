@@ -2,16 +2,65 @@ import { randomUUID } from "node:crypto";
 import { readdirSync, renameSync, rmSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
+import { throwIfAborted } from "../../async/index.ts";
+import { messageOf } from "../../errors/index.ts";
+import type { PullOptions } from "./puller.ts";
 import { ScratchFile } from "./scratch-file.ts";
 import type { Downloaded } from "./unpack.ts";
 
-// The cache is one file: the length of a JSON header (4 bytes), the header, and the layers. Nothing in it is trusted:
-// the signature and every digest are verified again when it is used.
+// The cache is one file: the length of a JSON header (4 bytes), the header, and the layers or the Git pack. Nothing in it is
+// trusted: the signature and every digest are verified again when it is used.
 
 const MAX_HEADER_BYTES = 16 << 20;
 
+/** Keeps the last good download of one source across restarts. */
+export class Cache {
+  /** The folders for temporary files, in order of preference. */
+  readonly folders: readonly string[];
+  readonly #address: string;
+  readonly #paths: readonly string[];
+  readonly #warn: (message: string) => void;
+
+  constructor(address: string, { caches, temporaryFolder }: PullOptions, warn: (message: string) => void) {
+    this.folders = [...caches.map((path) => dirname(path)), temporaryFolder];
+    this.#address = address;
+    this.#paths = caches;
+    this.#warn = warn;
+  }
+
+  /** Returns the first cached download that `unpack` accepts. */
+  async load<T>(unpack: (cached: Downloaded) => Promise<T | undefined>, signal: AbortSignal): Promise<T | undefined> {
+    for (const path of this.#paths) {
+      const cached = openCache(path, this.#address);
+      if (cached === undefined) continue;
+      try {
+        const unpacked = await unpack(cached);
+        if (unpacked !== undefined) return unpacked;
+      } catch {
+        // Ignore a damaged cache. The source is downloaded again.
+        throwIfAborted(signal);
+      } finally {
+        cached.file.close();
+      }
+    }
+    return undefined;
+  }
+
+  /** Stores a download in the one of {@link folders} that contains its file. Warns if that fails. */
+  save(downloaded: Downloaded): void {
+    if (this.#paths.length === 0) return;
+    try {
+      const path = this.#paths.find((each) => downloaded.file.path.startsWith(`${dirname(each)}/`));
+      if (path === undefined) this.#warn("the source is not cached, because no state directory is writable");
+      else saveCache(path, this.#address, downloaded);
+    } catch (error) {
+      this.#warn(`the source is not cached: ${messageOf(error)}`);
+    }
+  }
+}
+
 /** Replaces the cache file atomically. @throws if the file cannot be written */
-export function saveCache(path: string, reference: string, { manifest, signature, file, offset }: Downloaded): void {
+function saveCache(path: string, reference: string, { manifest, signature, file, offset }: Downloaded): void {
   const [folder, partial] = [dirname(path), `${basename(path)}.partial-`];
   for (const name of readdirSync(folder)) if (name.startsWith(partial)) rmSync(join(folder, name), { force: true });
   const header = Buffer.from(JSON.stringify({ reference, manifest: manifest.toString("base64"), signature }));
@@ -32,7 +81,7 @@ export function saveCache(path: string, reference: string, { manifest, signature
  * Opens the cache. Returns undefined if it is missing, damaged, or was written for another artifact reference. The caller
  * closes the file.
  */
-export function openCache(path: string, reference: string): Downloaded | undefined {
+function openCache(path: string, reference: string): Downloaded | undefined {
   const schema = v.object({
     reference: v.literal(reference),
     manifest: v.string(),

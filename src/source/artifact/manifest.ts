@@ -108,6 +108,10 @@ export function invalid(message: string): KeelsonError {
   return new KeelsonError("InvalidArtifact", message);
 }
 
+export function tooLarge(): KeelsonError {
+  return invalid(`it unpacks to more than ${LIMITS.unpackedMiB} MiB: remove unused files, or split it into sets`);
+}
+
 export function tooManyEntries(): KeelsonError {
   return invalid(`it has more than ${LIMITS.entries} files and folders: remove unused ones, such as .git`);
 }

@@ -1,12 +1,30 @@
+import type { GitRemoteOptions } from "../git/git-remote.ts";
 import type { Source } from "../source.ts";
 import type { ArtifactSourceOptions } from "./artifact-source.ts";
+import type { RegistryRemoteOptions } from "./registry-remote.ts";
 
-/**
- * Creates a source for an OCI artifact. Imports the code for registries, signatures and archives dynamically, so that it is
- * loaded only if needed.
- */
-export function openArtifact(options: ArtifactSourceOptions): Source {
-  const opened = import("./artifact-source.ts").then(({ ArtifactSource }) => new ArtifactSource(options));
+// The code for registries, Git, signatures and archives is imported dynamically, so that it is loaded only if needed.
+
+/** Creates a source for an OCI artifact. */
+export function openArtifact(options: ArtifactSourceOptions & RegistryRemoteOptions): Source {
+  return deferred(async () => {
+    const { ArtifactSource } = await import("./artifact-source.ts");
+    const { RegistryRemote } = await import("./registry-remote.ts");
+    return new ArtifactSource((warn) => new RegistryRemote(options, warn), options);
+  });
+}
+
+/** Creates a source for a folder of a Git repository. */
+export function openGit(options: ArtifactSourceOptions & GitRemoteOptions): Source {
+  return deferred(async () => {
+    const { ArtifactSource } = await import("./artifact-source.ts");
+    const { GitRemote } = await import("../git/git-remote.ts");
+    return new ArtifactSource((warn) => new GitRemote(options, warn), options);
+  });
+}
+
+function deferred(open: () => Promise<Required<Source>>): Source {
+  const opened = open();
   return {
     load: async (signal) => (await opened).load(signal),
     scanNow: async (signal) => (await opened).scanNow(signal),

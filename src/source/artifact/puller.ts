@@ -1,162 +1,114 @@
-import type { KeyObject } from "node:crypto";
-import { dirname } from "node:path";
-import { linkedController, throwIfAborted } from "../../async/index.ts";
-import { isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
-import { fieldOf } from "../../object/index.ts";
-import { openCache, saveCache } from "./cache.ts";
-import { findSignature } from "./find-signature.ts";
-import { unavailable } from "./http.ts";
-import { describeArtifact } from "./manifest.ts";
-import { isArtifactDigest } from "./reference.ts";
-import { digestOfContent, Registry, type RegistryOptions } from "./registry.ts";
-import { ScratchFile } from "./scratch-file.ts";
-import { judge, loadKeys, type Signature } from "./signature.ts";
-import { type Downloaded, type Unpacked, unpack } from "./unpack.ts";
+import { type Clock, linkedController, throwIfAborted } from "../../async/index.ts";
+import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import type { Artifact } from "../../manifest/index.ts";
+import type { FileTree } from "./file-tree.ts";
 
-export interface PullerOptions extends RegistryOptions {
-  /** The paths of public key files. If the list is empty, signatures are not checked. */
-  readonly keys: readonly string[];
-  /** Candidate paths for the cache file, which keeps the artifact across restarts. The first writable path is used. */
-  readonly caches: readonly string[];
-  /** The folder in which the artifact is unpacked if none of the cache folders is writable. */
-  readonly temporaryFolder: string;
+/** One immutable version of a remote source: an OCI artifact or a Git commit. The content of its files stays on disk. */
+export interface Pulled {
+  readonly artifact: Artifact;
+  readonly tree: FileTree;
+  close(): void;
 }
 
-/** Why the last attempt to pull the artifact failed. */
+/** A registry or a Git repository, in which a tag or ref names the current version. */
+export interface Remote<T extends Pulled> {
+  /** The source's address, as the user wrote it. */
+  readonly address: string;
+  /** The server, for messages: `the registry`. */
+  readonly server: string;
+  /** Reads the keys for one check. */
+  begin(signal: AbortSignal): RemoteCheck<T>;
+  /** Converts an error of a check to the error that is reported. */
+  classify(error: unknown): KeelsonError;
+  unavailable(message: string): KeelsonError;
+}
+
+/** The steps of one check of a {@link Remote}. Only versions that pass the signature check are returned. */
+export interface RemoteCheck<T extends Pulled> {
+  isTrusted(version: T): boolean | Promise<boolean>;
+  fromCache(): Promise<T | undefined>;
+  /** Asks for the current version. `pull` downloads it, and is absent if `isKnown` accepts its digest. */
+  resolve(
+    isKnown: (digest: string) => boolean,
+  ): Promise<{ readonly digest: string; readonly pull: (() => Promise<T>) | undefined }>;
+  close(): void;
+}
+
+/** Where a {@link Remote} finds its keys and keeps its files. */
+export interface PullOptions {
+  /** The paths of public key files. If the list is empty, signatures are not checked. */
+  readonly keys: readonly string[];
+  /** Candidate paths for the cache file, which keeps the download across restarts. The first writable path is used. */
+  readonly caches: readonly string[];
+  /** The folder in which the download is unpacked if none of the cache folders is writable. */
+  readonly temporaryFolder: string;
+  readonly clock: Clock;
+}
+
+/** Why the last attempt to pull failed. */
 export interface PullFailure {
   readonly error: KeelsonError;
-  /** The digest of the artifact, if it was rejected because of its signature or its content. */
+  /** The digest of the version, if it was rejected because of its signature or its content. */
   readonly rejected?: string | undefined;
 }
 
 /** The time limit for one call of {@link Puller.check}, including the download. */
 export const CHECK_WITHIN_MS: number = 5 * 60_000;
 
-/**
- * Pulls an artifact, and keeps the last good version. Each check resolves the tag, verifies the signature, then downloads
- * and unpacks the artifact.
- */
-export class Puller {
-  /** The last artifact that was verified and unpacked successfully. */
-  current: Unpacked | undefined;
+/** Pulls the current version of a remote source, and keeps the last good one. */
+export class Puller<T extends Pulled> {
+  /** The last version that was verified and unpacked successfully. */
+  current: T | undefined;
   failure: PullFailure | undefined;
-  readonly #options: PullerOptions;
-  readonly #registry: Registry;
-  readonly #warn: (message: string) => void;
-  /** Replaced artifacts. They stay open until {@link closeReplaced}, because a snapshot may still read their files. */
-  readonly #replaced: Unpacked[] = [];
-  /** The last artifact that had invalid content. It is remembered so that it is not downloaded again. */
+  readonly remote: Remote<T>;
+  readonly #clock: Clock;
+  /** Replaced versions. They stay open until {@link closeReplaced}, because a snapshot may still read their files. */
+  readonly #replaced: T[] = [];
+  /** The last version that had invalid content. It is remembered so that it is not downloaded again. */
   #invalid: { readonly digest: string; readonly error: KeelsonError } | undefined;
 
-  constructor(options: PullerOptions, warn: (message: string) => void) {
-    this.#options = options;
-    this.#registry = new Registry(options, warn);
-    this.#warn = warn;
+  constructor(remote: Remote<T>, clock: Clock) {
+    this.remote = remote;
+    this.#clock = clock;
   }
 
   /** Updates {@link current} and {@link failure}. Calls must not overlap. Rejects only with `Aborted`. */
   async check(signal: AbortSignal): Promise<void> {
-    const { reference, clock } = this.#options;
     const { controller, unlink } = linkedController(signal);
-    const late = unavailable(`the download takes more than ${CHECK_WITHIN_MS / 60_000} minutes`);
-    const cancel = clock.after(CHECK_WITHIN_MS, () => controller.abort(late));
+    const late = this.remote.unavailable(`the download takes more than ${CHECK_WITHIN_MS / 60_000} minutes`);
+    const cancel = this.#clock.after(CHECK_WITHIN_MS, () => controller.abort(late));
     let digest: string | undefined;
+    let check: RemoteCheck<T> | undefined;
     try {
-      const keys = loadKeys(this.#options.keys);
-      if (this.current && !isTrusted(this.current.signature, this.current.artifact.digest, keys))
-        this.#replace(undefined);
-      this.current ??= await this.#fromCache(keys, controller.signal);
+      check = this.remote.begin(controller.signal);
+      if (this.current && !(await check.isTrusted(this.current))) this.#replace(undefined);
+      this.current ??= await check.fromCache();
       const isKnown = (each: string): boolean => [this.current?.artifact.digest, this.#invalid?.digest].includes(each);
-      const resolved = await this.#registry.resolve(reference.version, isKnown, controller.signal);
+      const resolved = await check.resolve(isKnown);
       digest = resolved.digest;
       if (digest === this.#invalid?.digest) throw this.#invalid.error;
-      if (resolved.manifest !== undefined) this.#replace(await this.#pull(resolved.manifest, keys, controller.signal));
+      if (resolved.pull !== undefined) this.#replace(await resolved.pull());
       this.failure = undefined;
     } catch (thrown) {
       throwIfAborted(signal);
-      const error = controller.signal.aborted ? late : classify(thrown);
+      const error = controller.signal.aborted ? late : this.remote.classify(thrown);
       if (error.code === "InvalidArtifact" && digest !== undefined) this.#invalid = { digest, error };
       const isRejected = isKeelsonError(error, "InvalidArtifact", "InvalidSignature");
       this.failure = { error, rejected: isRejected ? digest : undefined };
     } finally {
       cancel();
       unlink();
-      this.#registry.close();
+      check?.close();
     }
   }
 
-  /** Frees the disk space of all artifacts but the current one. */
+  /** Frees the disk space of all versions but the current one. */
   closeReplaced(): void {
     for (const each of this.#replaced.splice(0)) each.close();
   }
 
-  #replace(next: Unpacked | undefined): void {
+  #replace(next: T | undefined): void {
     if (this.current !== undefined) this.#replaced.push(this.current);
     this.current = next;
   }
-
-  async #pull(manifest: Buffer, keys: readonly KeyObject[], signal: AbortSignal): Promise<Unpacked> {
-    const [registry, digest] = [this.#registry, digestOfContent(manifest)];
-    const signature = keys.length === 0 ? undefined : await findSignature(registry, { digest, keys }, signal);
-    const { layers } = describeArtifact(manifest, digest);
-    const file = ScratchFile.anonymous(this.#folders);
-    try {
-      for (const layer of layers) await registry.download(layer, (chunk) => file.append(chunk), signal);
-      const downloaded = { manifest, signature, file, offset: 0 };
-      const unpacked = await unpack(downloaded, this.#folders, signal);
-      this.#save(downloaded);
-      return unpacked;
-    } finally {
-      file.close();
-    }
-  }
-
-  async #fromCache(keys: readonly KeyObject[], signal: AbortSignal): Promise<Unpacked | undefined> {
-    const { caches, reference } = this.#options;
-    for (const path of caches) {
-      const cached = openCache(path, reference.text);
-      if (cached === undefined) continue;
-      try {
-        const digest = digestOfContent(cached.manifest);
-        const isWanted = !isArtifactDigest(reference.version) || reference.version === digest;
-        if (isWanted && isTrusted(cached.signature, digest, keys)) return await unpack(cached, this.#folders, signal);
-      } catch {
-        // Ignore a damaged cache. The artifact is downloaded again.
-        throwIfAborted(signal);
-      } finally {
-        cached.file.close();
-      }
-    }
-    return undefined;
-  }
-
-  #save(downloaded: Downloaded): void {
-    const { caches, reference } = this.#options;
-    if (caches.length === 0) return;
-    try {
-      const path = caches.find((each) => dirname(each) === dirname(downloaded.file.path));
-      if (path === undefined) this.#warn("the artifact is not cached, because no state directory is writable");
-      else saveCache(path, reference.text, downloaded);
-    } catch (error) {
-      this.#warn(`the artifact is not cached: ${messageOf(error)}`);
-    }
-  }
-
-  get #folders(): readonly string[] {
-    return [...this.#options.caches.map((path) => dirname(path)), this.#options.temporaryFolder];
-  }
-}
-
-function isTrusted(signature: Signature | undefined, digest: string, keys: readonly KeyObject[]): boolean {
-  return keys.length === 0 || (signature !== undefined && judge(signature, digest, keys) === "valid");
-}
-
-/** Converts a socket or TLS error to `RegistryUnavailable`. Errors that are already classified pass through. */
-function classify(error: unknown): KeelsonError {
-  if (isKeelsonError(error, "RegistryUnavailable", "InvalidArtifact", "InvalidSignature", "Unreadable")) return error;
-  const code = String(fieldOf(error, "code"));
-  if (code === "ECONNRESET")
-    return unavailable("the connection to the registry broke before the response was complete");
-  const advice = /^UNABLE_TO_|SELF_SIGNED/.test(code) ? ": pass its CA certificate with --registry-ca" : "";
-  return unavailable(`the registry cannot be reached (${messageOf(error) || code})${advice}`);
 }

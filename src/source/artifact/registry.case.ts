@@ -10,8 +10,11 @@ import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { onTestFinished } from "vitest";
 import { systemClock } from "../../async/index.ts";
-import { ArtifactSource, type ArtifactSourceOptions } from "./artifact-source.ts";
+import type { Source } from "../source.ts";
+import type { ArtifactSourceOptions } from "./artifact-source.ts";
+import { openArtifact } from "./open-artifact.ts";
 import { parseReference } from "./reference.ts";
+import type { RegistryRemoteOptions } from "./registry-remote.ts";
 
 /** An entry of a tar file; `type` is its type flag. */
 export interface Packed {
@@ -109,12 +112,12 @@ export class TestRegistry {
   }
 
   /** Creates a source that polls this registry's tag. All sources of one registry share a cache. */
-  source(options: Partial<ArtifactSourceOptions> = {}): ArtifactSource {
+  source(options: Partial<ArtifactSourceOptions & RegistryRemoteOptions> = {}): Source {
     const dial = ({ hostname, port }: URL): Promise<Socket> =>
       new Promise((resolve, reject) => {
         const socket = connect(Number(port), hostname, () => resolve(socket)).on("error", reject);
       });
-    return new ArtifactSource({
+    return openArtifact({
       reference: parseReference(this.reference),
       keys: [],
       config: undefined,

@@ -7,12 +7,12 @@ import { TREE_ROOT } from "./file-tree.ts";
 import { invalid } from "./manifest.ts";
 
 /**
- * Rejects an artifact that is not an add-on directory, as happens if the wrong folder was pushed. Using such an artifact
- * would remove every add-on.
+ * Rejects files that are not an add-on directory, as happens if the wrong folder was pushed or named. Using them would
+ * remove every add-on.
  *
  * @throws KeelsonError InvalidArtifact
  */
-export function requireAddons(fileSystem: FileSystem): void {
+export function requireAddons(fileSystem: FileSystem, advice: Readonly<Record<"onPackage" | "onEmpty", string>>): void {
   const { files } = scanDirectory(fileSystem, TREE_ROOT);
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
@@ -20,7 +20,7 @@ export function requireAddons(fileSystem: FileSystem): void {
   // Reject a package descriptor at the top level: it means that a single package was pushed. Check the file's content and
   // not only its name, because a plain manifest may also be named keelson.yaml.
   if (top !== undefined && !loadText(bytesOf(top), top.path).objects.some(isOrdinary))
-    throw invalid(`it has a ${DESCRIPTOR_FILE} at its top, so it is one package: push the directory of all add-ons`);
+    throw invalid(`it has a ${DESCRIPTOR_FILE} at its top, so it is one package: ${advice.onPackage}`);
   if ([...files.keys()].some(isDescriptorPath)) return;
   let why = "";
   for (const file of files.values()) {
@@ -30,7 +30,7 @@ export function requireAddons(fileSystem: FileSystem): void {
     if (objects.length > 0) return;
     why ||= problems[0] === undefined ? "" : ` (${file.path}:${problems[0].line ?? 1}: ${problems[0].message})`;
   }
-  throw invalid(`it is empty, or has no Kubernetes object and no package${why}: check the path that was pushed`);
+  throw invalid(`it is empty, or has no Kubernetes object and no package${why}: ${advice.onEmpty}`);
 }
 
 function isOrdinary({ apiVersion }: LoadedText["objects"][number]): boolean {

@@ -1,10 +1,25 @@
 import { createHash, randomUUID } from "node:crypto";
-import { closeSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { messageOf } from "../../errors/index.ts";
 import { FileError } from "../directory/file-system.ts";
 
 const CHUNK = 64 * 1024;
+
+/** Calls `create` with each folder until it succeeds. Creates a missing folder first. @throws FileError */
+export function inWritableFolder<T>(folders: readonly string[], create: (folder: string) => T): T {
+  let failure: unknown;
+  for (const folder of folders) {
+    try {
+      mkdirSync(folder, { recursive: true, mode: 0o700 });
+      return create(folder);
+    } catch (error) {
+      failure = error;
+    }
+  }
+  const message = `the download needs a writable folder, and ${folders.join(", ")} is not: set --state-dir or TMPDIR`;
+  throw new FileError("EACCES", message, failure);
+}
 
 /** An open file that supports appends and random reads. Every method throws FileError. */
 export class ScratchFile {
@@ -15,6 +30,7 @@ export class ScratchFile {
   constructor(path: string, flags: "r" | "wx+") {
     this.path = path;
     this.#descriptor = this.#attempt(() => openSync(path, flags, 0o600));
+    this.#length = fstatSync(this.#open).size;
   }
 
   /**
@@ -22,22 +38,14 @@ export class ScratchFile {
    * closed, even after SIGKILL.
    */
   static anonymous(folders: readonly string[]): ScratchFile {
-    let failure: unknown;
-    for (const folder of folders) {
-      try {
-        mkdirSync(folder, { recursive: true, mode: 0o700 });
-        const file = new ScratchFile(join(folder, `.keelson-${randomUUID()}`), "wx+");
-        rmSync(file.path);
-        return file;
-      } catch (error) {
-        failure = error;
-      }
-    }
-    const message = `an artifact needs a writable folder, and ${folders.join(", ")} is not: set --state-dir or TMPDIR`;
-    throw new FileError("EACCES", message, failure);
+    return inWritableFolder(folders, (folder) => {
+      const file = new ScratchFile(join(folder, `.keelson-${randomUUID()}`), "wx+");
+      rmSync(file.path);
+      return file;
+    });
   }
 
-  /** How many bytes were appended. */
+  /** The size of the file, in bytes. */
   get length(): number {
     return this.#length;
   }
@@ -88,7 +96,7 @@ export class ScratchFile {
       const advice = errno === "ENOSPC" || errno === "EDQUOT" ? ": free disk space" : "";
       throw new FileError(
         errno,
-        `cannot keep the artifact in ${dirname(this.path)} (${messageOf(error)})${advice}`,
+        `cannot keep the download in ${dirname(this.path)} (${messageOf(error)})${advice}`,
         error,
       );
     }

@@ -2,9 +2,9 @@ import { posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { isAborted, isKeelsonError, messageOf } from "../../errors/index.ts";
-import type { Artifact } from "../../manifest/index.ts";
 import { type Content, FileTree, fileSystemOf, type Member, quote, TREE_ROOT } from "./file-tree.ts";
-import { describeArtifact, invalid, type Layer, LIMITS } from "./manifest.ts";
+import { describeArtifact, invalid, type Layer, LIMITS, tooLarge } from "./manifest.ts";
+import type { Pulled } from "./puller.ts";
 import { altered, digestOfContent } from "./registry.ts";
 import { requireAddons } from "./require-addons.ts";
 import { ScratchFile } from "./scratch-file.ts";
@@ -20,13 +20,12 @@ export interface Downloaded {
   readonly offset: number;
 }
 
-/** An artifact whose files can be read. Their content stays on disk. */
-export interface Unpacked {
-  readonly artifact: Artifact;
+/** An artifact whose files can be read. */
+export interface Unpacked extends Pulled {
   readonly signature: Signature | undefined;
-  readonly tree: FileTree;
-  close(): void;
 }
+
+const ADVICE = { onPackage: "push the directory of all add-ons", onEmpty: "check the path that was pushed" };
 
 /**
  * Verifies the digest of each layer, and unpacks all layers into a single unlinked temporary file in one of `folders`.
@@ -51,7 +50,10 @@ export async function unpack(
     }
     const { tree } = unpacker;
     tree.requireLinksInside();
-    requireAddons(fileSystemOf(() => tree));
+    requireAddons(
+      fileSystemOf(() => tree),
+      ADVICE,
+    );
     return { artifact, signature, tree, close: () => output.close() };
   } catch (error) {
     output.close();
@@ -112,8 +114,7 @@ class Unpacker {
 
   #count(bytes: number): void {
     this.#bytes += bytes;
-    if (this.#bytes > LIMITS.unpackedMiB << 20)
-      throw invalid(`it unpacks to more than ${LIMITS.unpackedMiB} MiB: remove unused files, or split it into sets`);
+    if (this.#bytes > LIMITS.unpackedMiB << 20) throw tooLarge();
   }
 }
 

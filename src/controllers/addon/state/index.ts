@@ -59,4 +59,5 @@ export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, readOwn } from "./own-co
 export { packageFoldersOf } from "./package-folders.ts";
 export { decodeState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 export { SetClaim } from "./set-claim.ts";
+export { requestSync, type SyncResult } from "./sync.ts";
 export { addedSince, type Unrecorded, unrecordedOf, unrecordedSince } from "./unrecorded.ts";

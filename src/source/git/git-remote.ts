@@ -1,0 +1,143 @@
+import * as v from "valibot";
+import { isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
+import { Cache } from "../artifact/cache.ts";
+import { invalid } from "../artifact/manifest.ts";
+import type { Pulled, PullOptions, Remote, RemoteCheck } from "../artifact/puller.ts";
+import { ScratchFile } from "../artifact/scratch-file.ts";
+import type { Downloaded } from "../artifact/unpack.ts";
+import { accessTo, type GitCredentials, ownSshCommand } from "./access.ts";
+import { readFolder } from "./read-folder.ts";
+import { type GitReference, isCommitId } from "./reference.ts";
+import { unavailable, type Variables } from "./run.ts";
+import { type Connection, fetchCommit, resolveRef, type Tip } from "./server.ts";
+import { loadSigners, signatureError } from "./signature.ts";
+import { Workspace } from "./workspace.ts";
+
+/** Settings of a {@link GitRemote}. */
+export interface GitRemoteOptions extends PullOptions {
+  readonly reference: GitReference;
+  readonly credentials: GitCredentials;
+  /** The variables for Git, which finds the user's configuration, agent and proxies in them. */
+  readonly environment: Variables;
+}
+
+/** A commit, and the result of its last signature check. */
+interface Commit {
+  readonly id: string;
+  readonly object: Buffer;
+  verdict?: { readonly signers: string; readonly error: KeelsonError | undefined };
+}
+
+/** The folder of a commit. */
+export interface PulledCommit extends Pulled {
+  readonly commit: Commit;
+}
+
+/** What all steps of one check share. */
+interface Check {
+  readonly workspace: Workspace;
+  readonly signers: string;
+}
+
+const ID = v.pipe(v.string(), v.check(isCommitId));
+const CACHED_TIP = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ name: v.optional(v.string()), commit: ID, object: ID }),
+);
+
+/** A Git repository. Each check resolves the ref. A new commit is fetched alone, verified, and its folder is read. */
+export class GitRemote implements Remote<PulledCommit> {
+  readonly address: string;
+  readonly server: string = "the Git server";
+  readonly unavailable: typeof unavailable = unavailable;
+  readonly #options: GitRemoteOptions;
+  readonly #cache: Cache;
+  #ownSsh: string | undefined;
+  /** The commit that was read last. If its signature was rejected, it is not downloaded again until the keys accept it. */
+  #last: Commit | undefined;
+
+  constructor(options: GitRemoteOptions, warn: (message: string) => void) {
+    this.address = options.reference.text;
+    this.#options = options;
+    this.#cache = new Cache(this.address, options, warn);
+  }
+
+  begin(signal: AbortSignal): RemoteCheck<PulledCommit> {
+    const { keys, environment, reference } = this.#options;
+    const check = { signers: loadSigners(keys), workspace: new Workspace(this.#cache.folders, environment, signal) };
+    return {
+      isTrusted: async ({ commit }) => (await rejectionOf(commit, check)) === undefined,
+      fromCache: () => this.#cache.load((cached) => this.#fromCache(cached, check), signal),
+      resolve: async (isKnown) => {
+        const connection = await this.#connect(check.workspace);
+        const tip = await resolveRef(reference.ref, connection);
+        return { digest: tip.commit, pull: isKnown(tip.commit) ? undefined : () => this.#pull(tip, connection, check) };
+      },
+      close: () => check.workspace.close(),
+    };
+  }
+
+  classify(error: unknown): KeelsonError {
+    const isKnown = isKeelsonError(error, "GitUnavailable", "InvalidArtifact", "InvalidSignature", "Unreadable");
+    return isKnown ? error : unavailable(messageOf(error));
+  }
+
+  async #connect(workspace: Workspace): Promise<Connection> {
+    const { reference, credentials, clock } = this.#options;
+    workspace.reset();
+    this.#ownSsh ??= await ownSshCommand(workspace);
+    return { workspace, clock, access: accessTo(reference.url, credentials, { workspace, ownSsh: this.#ownSsh }) };
+  }
+
+  async #pull(tip: Tip, connection: Connection, check: Check): Promise<PulledCommit> {
+    const rejection = this.#last?.id === tip.commit ? await rejectionOf(this.#last, check) : undefined;
+    if (rejection !== undefined) throw rejection;
+    await fetchCommit(tip, connection);
+    const [pack = ""] = check.workspace.packs();
+    const file = new ScratchFile(pack, "r");
+    try {
+      const pulled = await this.#read(tip, check);
+      this.#cache.save({ manifest: Buffer.from(JSON.stringify(tip)), signature: undefined, file, offset: 0 });
+      return pulled;
+    } finally {
+      file.close();
+    }
+  }
+
+  /** `index-pack` computes every object's ID from its content, so a changed cache cannot pass for the commit. */
+  async #fromCache({ manifest, file, offset }: Downloaded, check: Check): Promise<PulledCommit | undefined> {
+    const [{ ref }, tip] = [this.#options.reference, v.parse(CACHED_TIP, manifest.toString())];
+    if (isCommitId(ref) && ref !== tip.commit) return undefined;
+    check.workspace.reset(tip.commit);
+    await check.workspace.git(["index-pack", "--stdin"], { input: file.chunks(offset, file.length - offset) });
+    return this.#read(tip, check);
+  }
+
+  async #read({ name, commit: id }: Tip, check: Check): Promise<PulledCommit> {
+    const [{ workspace }, { url, folder }] = [check, this.#options.reference];
+    const type = (await workspace.git(["cat-file", "-t", id])).toString().trim();
+    if (type !== "commit") throw invalid(`it is a ${type}: name a commit, or a branch or tag of one, in ?ref=`);
+    const commit = { id, object: await workspace.git(["cat-file", "commit", id]) };
+    this.#last = commit;
+    const rejection = await rejectionOf(commit, check);
+    if (rejection !== undefined) throw rejection;
+    const output = ScratchFile.anonymous(this.#cache.folders);
+    try {
+      const tree = await readFolder(workspace, { commit: id, folder }, output);
+      // The format of Flux's revisions, which pipelines also write into OCI artifacts.
+      const revision = `${name === undefined ? "" : `${name}@`}${id.length === 64 ? "sha256" : "sha1"}:${id}`;
+      return { artifact: { digest: id, revision, source: url }, commit, tree, close: () => output.close() };
+    } catch (error) {
+      output.close();
+      throw error;
+    }
+  }
+}
+
+/** Verifies a commit's signature, unless the keys are those of its last verdict. */
+async function rejectionOf(commit: Commit, { signers, workspace }: Check): Promise<KeelsonError | undefined> {
+  if (commit.verdict?.signers !== signers)
+    commit.verdict = { signers, error: await signatureError(commit, signers, workspace) };
+  return commit.verdict.error;
+}

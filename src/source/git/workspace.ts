@@ -1,0 +1,118 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { CHECK_WITHIN_MS } from "../artifact/puller.ts";
+import { inWritableFolder } from "../artifact/scratch-file.ts";
+import { type Ended, type Run, run, unavailable, type Variables } from "./run.ts";
+
+/** Settings of Git, as keys and values. They take precedence over the user's. */
+export type GitConfig = readonly (readonly [key: string, value: string])[];
+
+/** The options of one Git command. */
+export interface GitCall extends Pick<Run, "input" | "onOutput"> {
+  readonly config?: GitConfig;
+  readonly env?: Variables;
+  readonly signal?: AbortSignal;
+}
+
+const PREFIX = ".keelson-git-";
+/**
+ * Variables that are not passed on. Git sets most of them for its hooks, where they name another repository. Traces could
+ * print credentials.
+ */
+const DROPPED =
+  /^GIT_(?:WORK_TREE|INDEX_FILE|COMMON_DIR|NAMESPACE|\w*OBJECT_DIRECTOR\w+|QUARANTINE_PATH|SHALLOW_FILE|GRAFT_FILE|CONFIG|TRACE\w*|CURL_VERBOSE)$/;
+const CONFIG: GitConfig = [
+  ["core.hooksPath", "/dev/null"],
+  ["gc.auto", "0"],
+  ["maintenance.auto", "false"],
+  ["fetch.writeCommitGraph", "false"],
+  // Keep the download as one pack, however few objects it has.
+  ["fetch.unpackLimit", "1"],
+];
+
+/** A private, bare repository that lasts for one check. No state of Git, such as a lock file, can outlive it. */
+export class Workspace {
+  readonly path: string;
+  readonly environment: Variables;
+  readonly signal: AbortSignal;
+
+  constructor(folders: readonly string[], environment: Variables, signal: AbortSignal) {
+    this.path = inWritableFolder(folders, (folder) => {
+      removeAbandoned(folder);
+      return mkdtempSync(join(folder, PREFIX));
+    });
+    this.environment = Object.fromEntries(Object.entries(environment).filter(([name]) => !DROPPED.test(name)));
+    this.signal = signal;
+  }
+
+  /** Empties the repository, and gives it the hash function of the object ID `id`. Default: SHA-1. */
+  reset(id = ""): void {
+    rmSync(this.#repository, { recursive: true, force: true });
+    for (const folder of ["objects/pack", "refs"]) mkdirSync(join(this.#repository, folder), { recursive: true });
+    const format = id.length === 64 ? "repositoryformatversion = 1\n[extensions]\nobjectformat = sha256\n" : "";
+    this.write("repository/HEAD", "ref: refs/heads/main\n");
+    this.write("repository/config", `[core]\nbare = true\n${format}`);
+  }
+
+  /** Writes a file that only this user can read, and returns its path. */
+  write(name: string, content: string): string {
+    writeFileSync(join(this.path, name), content, { mode: 0o600 });
+    return join(this.path, name);
+  }
+
+  /** The paths of the packs, including one that is being downloaded. */
+  packs(): readonly string[] {
+    const folder = join(this.#repository, "objects/pack");
+    return readdirSync(folder).flatMap((name) => (/^tmp_pack_|\.pack$/.test(name) ? join(folder, name) : []));
+  }
+
+  /** Runs a Git command, whatever its exit code. */
+  attempt(
+    args: readonly string[],
+    { config = [], env, signal = this.signal, ...streams }: GitCall = {},
+  ): Promise<Ended> {
+    // Settings travel in variables, because every user of the machine can read an argument list.
+    const given = Number(this.environment.GIT_CONFIG_COUNT) || 0;
+    const settings = [...CONFIG, ...config].flatMap(([key, value], at) => [
+      [`GIT_CONFIG_KEY_${given + at}`, key],
+      [`GIT_CONFIG_VALUE_${given + at}`, value],
+    ]);
+    const all = {
+      ...this.environment,
+      ...env,
+      ...Object.fromEntries(settings),
+      GIT_CONFIG_COUNT: String(given + settings.length / 2),
+      GIT_DIR: this.#repository,
+      GIT_TERMINAL_PROMPT: "0",
+      LC_ALL: "C",
+    };
+    return run({ program: "git", args, env: all, ...streams }, signal);
+  }
+
+  /** Runs a Git command that needs no server, and returns its output. */
+  async git(args: readonly string[], call?: GitCall): Promise<Buffer> {
+    const { code, stdout, stderr } = await this.attempt(args, call);
+    if (code !== 0) throw unavailable(`git ${args[0]} failed: ${stderr.trim().split("\n").at(-1)}`);
+    return stdout;
+  }
+
+  close(): void {
+    rmSync(this.path, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  get #repository(): string {
+    return join(this.path, "repository");
+  }
+}
+
+/** Removes the workspaces that a killed process has left. */
+function removeAbandoned(folder: string): void {
+  try {
+    for (const path of readdirSync(folder).flatMap((name) => (name.startsWith(PREFIX) ? join(folder, name) : []))) {
+      const { uid, mtimeMs } = statSync(path);
+      if (uid === process.getuid?.() && Date.now() - mtimeMs > 2 * CHECK_WITHIN_MS) rmSync(path, { recursive: true });
+    }
+  } catch {
+    // Another process has just removed one. The next check removes the rest.
+  }
+}
