@@ -86,6 +86,7 @@ test-programs: package-programs
 	@for name in actionlint age cosign cosign2 crane flux oras sops; do \
 	  tools/programs $$name >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ] || exit; \
 	done
+	@tools/debian-packages "Git over SSH" ssh=openssh-client /usr/sbin/sshd=openssh-server || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
 .PHONY: package-programs
 package-programs:

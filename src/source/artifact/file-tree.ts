@@ -1,3 +1,5 @@
+import { messageOf } from "../../errors/index.ts";
+import { fieldOf } from "../../object/index.ts";
 import { FileError, type FileStat, type FileSystem } from "../directory/file-system.ts";
 import { invalid, LIMITS, tooManyEntries } from "./manifest.ts";
 
@@ -122,7 +124,12 @@ export function fileSystemOf(tree: () => FileTree | undefined): FileSystem {
     read(path, limit) {
       const node = nodeAt(path);
       if (node.kind !== "file") throw new FileError("EINVAL", "it is a directory");
-      return { bytes: node.content.read(limit + 1), identity: node.content.digest };
+      try {
+        return { bytes: node.content.read(limit + 1), identity: node.content.digest };
+      } catch (error) {
+        // The content may come from another bundle, which has its own FileError.
+        throw new FileError(String(fieldOf(error, "errno")), messageOf(error), error);
+      }
     },
     watch: () => ({ close() {} }),
   };

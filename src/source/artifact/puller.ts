@@ -1,5 +1,5 @@
 import { type Clock, linkedController, throwIfAborted } from "../../async/index.ts";
-import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
+import type { KeelsonError } from "../../errors/index.ts";
 import type { Artifact } from "../../manifest/index.ts";
 import type { FileTree } from "./file-tree.ts";
 
@@ -10,7 +10,10 @@ export interface Pulled {
   close(): void;
 }
 
-/** A registry or a Git repository, in which a tag or ref names the current version. */
+/**
+ * A registry or a Git repository, in which a tag or ref names the current version. It may be in a bundle of its own, so
+ * `instanceof` does not recognise its errors.
+ */
 export interface Remote<T extends Pulled> {
   /** The source's address, as the user wrote it. */
   readonly address: string;
@@ -93,7 +96,7 @@ export class Puller<T extends Pulled> {
       throwIfAborted(signal);
       const error = controller.signal.aborted ? late : this.remote.classify(thrown);
       if (error.code === "InvalidArtifact" && digest !== undefined) this.#invalid = { digest, error };
-      const isRejected = isKeelsonError(error, "InvalidArtifact", "InvalidSignature");
+      const isRejected = error.code === "InvalidArtifact" || error.code === "InvalidSignature";
       this.failure = { error, rejected: isRejected ? digest : undefined };
     } finally {
       cancel();

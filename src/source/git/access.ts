@@ -114,7 +114,7 @@ function usableKey(path: string, workspace: Workspace): string {
 /** Reads a text file of a flag. The result has LF line ends, and ends in one. @throws KeelsonError Unreadable */
 export function read(flag: string, path: string): string {
   try {
-    const text = textOf(readFileSync(path)).replaceAll("\r\n", "\n").trim();
+    const text = textOf(readFileSync(path)).replaceAll("\r\n", "\n").trimEnd();
     if (text === "") throw new KeelsonError("Unreadable", "it is empty");
     return `${text}\n`;
   } catch (cause) {

@@ -1,0 +1,232 @@
+import { randomBytes } from "node:crypto";
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+} from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { expectKept, signal } from "../artifact/artifact-source.case.ts";
+import { configMap, names } from "../directory/source-fixture.case.ts";
+import { LACKS_GIT, TestRepository } from "./repository.case.ts";
+
+const release = (name: string): Record<string, string> => ({ "addons/a.yaml": configMap(name) });
+
+describe.skipIf(LACKS_GIT)("a Git source", () => {
+  it("follows a branch, also after a force-push, and fetches only a new commit", async () => {
+    const repository = await new TestRepository().serveHttp();
+    const first = repository.commit({ ...release("old"), "other/b.yaml": configMap("other") });
+    const source = repository.source();
+    const snapshot = await source.load(signal);
+    expect(names(snapshot)).toEqual(["old"]);
+    expect(snapshot.artifact).toEqual({ digest: first, revision: `main@sha1:${first}`, source: repository.url });
+
+    repository.requests.length = 0;
+    expect(await source.load(signal)).toBe(snapshot);
+    expect(repository.requests).toEqual(["ls-refs"]);
+
+    repository.commit(release("new"));
+    expect(names(await source.load(signal))).toEqual(["new"]);
+    repository.git("reset", "--hard", first);
+    const rewritten = repository.commit(release("rewritten"));
+    expect(await source.load(signal)).toMatchObject({
+      artifact: { digest: rewritten },
+      objects: [{ name: "rewritten" }],
+    });
+  });
+
+  it.each(["sha1", "sha256"])("reads a tag, a commit and the default branch (%s)", async (format) => {
+    const repository = new TestRepository({ format });
+    const untagged = repository.commit(release("untagged"));
+    const tagged = repository.commit(release("tagged"));
+    repository.git("tag", "--message=Release", "v1");
+    repository.git("tag", "light");
+    const newest = repository.commit(release("newest"));
+    const revisionOf = async (path: string) => (await repository.source({}, path).load(signal)).artifact?.revision;
+
+    expect(await revisionOf("//addons?ref=v1")).toBe(`v1@${format}:${tagged}`);
+    expect(await revisionOf("//addons?ref=refs/tags/light")).toBe(`light@${format}:${tagged}`);
+    expect(await revisionOf(`//addons?ref=${untagged}`)).toBe(`${format}:${untagged}`);
+    expect(await revisionOf("")).toBe(`main@${format}:${newest}`);
+  });
+
+  it("reads blobs as they are stored, and runs no hook of the user", async () => {
+    const repository = new TestRepository();
+    const attributes = "a.yaml export-ignore\nb.yaml export-subst ident eol=crlf\n";
+    const value = "$Format:%H$ $Id$";
+    repository.commit({ ...release("a"), "addons/b.yaml": configMap("b", value), "addons/.gitattributes": attributes });
+    repository.put("hooks/reference-transaction", '#!/bin/sh\ntouch "$HOME/ran"\n', 0o755);
+    repository.git("config", "--global", "core.hooksPath", join(repository.home, "hooks"));
+    // As in a hook, the variables name another repository.
+    const environment = { ...repository.environment, GIT_DIR: "/missing", GIT_OBJECT_DIRECTORY: "/missing" };
+
+    const snapshot = await repository.source({ environment }).load(signal);
+
+    expect(names(snapshot)).toEqual(["a", "b"]);
+    expect(snapshot.objects[1]?.body).toContain(value);
+    expect(existsSync(join(repository.home, "ran"))).toBe(false);
+  });
+
+  const submodule = (path: string) => (repository: TestRepository) => {
+    repository.git("rm", "-r", "--cached", "--ignore-unmatch", path);
+    repository.git("update-index", "--add", "--cacheinfo", `160000,${"1".repeat(40)},${path}`);
+    return repository.push();
+  };
+  const link = (target: string) => (repository: TestRepository) => {
+    symlinkSync(target, join(repository.work, "addons/b.yaml"));
+    return repository.commit({ "b.yaml": configMap("b") });
+  };
+  const files = (changed: Record<string, string | undefined>) => (repository: TestRepository) =>
+    repository.commit(changed);
+  const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${"0".repeat(64)}\nsize 9\n`;
+
+  it.each([
+    ['it has no folder "addons"', files({ addons: undefined, "addons-2/a.yaml": configMap("a") })],
+    ["it is empty, or has no Kubernetes object", files({ "addons/a.yaml": undefined, "addons/README.md": "text" })],
+    ["so it is one package", files({ "addons/keelson.yaml": "apiVersion: keelson.dev/v1alpha1\nkind: Addon\n" })],
+    ['"addons/web/chart.tgz" is a Git LFS pointer', files({ "addons/web/chart.tgz": pointer })],
+    ['"addons/web" is a submodule', submodule("addons/web")],
+    ['"addons" is a submodule', submodule("addons")],
+    ['the link "b.yaml" leaves the folder', link("../b.yaml")],
+    ['the link "b.yaml" leaves the folder', link("/b.yaml")],
+  ])("keeps its files, and downloads the commit only once, if %s", async (message, change) => {
+    const repository = await new TestRepository().serveHttp();
+    repository.commit(release("old"));
+    const source = repository.source();
+    await source.load(signal);
+    const rejected = change(repository);
+
+    expect((await source.load(signal)).failure?.rejected).toBe(rejected);
+    repository.requests.length = 0;
+    expectKept(await source.load(signal), message);
+    expect(repository.requests).toEqual(["ls-refs"]);
+  });
+
+  it("keeps its files while the ref is ambiguous or missing, or the repository is", async () => {
+    const repository = new TestRepository();
+    repository.commit(release("old"));
+    const source = repository.source();
+    await source.load(signal);
+
+    repository.git("-C", repository.bare, "tag", "main");
+    expectKept(await source.load(signal), "main is both a branch and a tag");
+    repository.git("-C", repository.bare, "tag", "--delete", "main");
+    repository.git("-C", repository.bare, "branch", "--move", "main", "old/refs/heads/main");
+    expectKept(await source.load(signal), "no branch or tag main");
+    renameSync(repository.bare, `${repository.bare}-away`);
+    expectKept(await source.load(signal), "does not appear to be a git repository");
+
+    renameSync(`${repository.bare}-away`, repository.bare);
+    repository.commit(release("new"));
+    expect(await source.load(signal)).toMatchObject({ objects: [{ name: "new" }], problems: [] });
+  });
+
+  it("limits the size of the folder, not of the rest of the commit", async () => {
+    const repository = new TestRepository();
+    const large = (folder: string) =>
+      Object.fromEntries(Array.from({ length: 33 }, (_, at) => [`${folder}/${at}.bin`, Buffer.alloc(4 << 20)]));
+    repository.commit({ ...release("old"), ...large("other") });
+    const source = repository.source();
+    expect((await source.load(signal)).problems).toEqual([]);
+
+    repository.git("mv", "other", "addons/");
+    repository.push();
+
+    expectKept(await source.load(signal), "more than 128 MiB");
+  });
+
+  it("caches one commit without its history, and trusts no damaged cache", async () => {
+    const repository = new TestRepository();
+    const [source, state] = [repository.source(), join(repository.home, "state")];
+    mkdirSync(join(state, ".keelson-git-killed"), { recursive: true });
+    utimesSync(join(state, ".keelson-git-killed"), 0, 0);
+    for (let count = 0; count < 3; count += 1) {
+      repository.commit({ ...release("old"), noise: randomBytes(100_000) });
+      await source.load(signal);
+    }
+    expect(readdirSync(state)).toEqual(["artifact"]);
+    expect(statSync(join(state, "artifact")).size).toBeLessThan(150_000);
+    renameSync(repository.bare, `${repository.bare}-away`);
+
+    expectKept(await repository.source().load(signal), "git ls-remote failed");
+    expect((await repository.source({}, "//addons?ref=other").load(signal)).state.kind).toBe("missing");
+    repository.put("state/artifact", readFileSync(join(state, "artifact")).fill(0, 50_000, 50_100));
+    expect((await repository.source().load(signal)).state.kind).toBe("missing");
+  });
+
+  it("names a missing git", async () => {
+    const repository = new TestRepository();
+
+    const { failure } = await repository.source({ environment: { PATH: repository.home } }).load(signal);
+
+    expect(failure?.message).toBe("cannot run git (ENOENT): install it on PATH, or use the image keelson-sops");
+  });
+});
+
+describe.skipIf(LACKS_GIT)("a Git source with --verify-key", () => {
+  it.each(["sha1", "sha256"])("uses only commits that one of the keys has signed (%s)", async (format) => {
+    const repository = new TestRepository({ format });
+    const [ours, second, other] = [repository.key("ours"), repository.key("second", "ecdsa"), repository.key("other")];
+    const signers = `\uFEFF# team\r\n\r\ntester@example.test namespaces="git" ${readFileSync(`${second}.pub`)}`;
+    const source = repository.source({ keys: [`${ours}.pub`, repository.put("signers", signers)] });
+    const signed = repository.commit(release("old"), ours);
+    expect((await source.load(signal)).problems).toEqual([]);
+
+    repository.commit(release("unsigned"));
+    expectKept(await source.load(signal), "it is not signed");
+    repository.commit(release("foreign"), other);
+    expectKept(await source.load(signal), "by no key of --verify-key");
+    const tree = `tree ${repository.git("rev-parse", "HEAD^{tree}")}`;
+    const changed = repository.put(
+      "changed",
+      `${repository.git("cat-file", "commit", signed).replace(/^tree .*/, tree)}\n`,
+    );
+    repository.git(
+      "push",
+      "--force",
+      repository.bare,
+      `${repository.git("hash-object", "-w", "-t", "commit", changed)}:main`,
+    );
+    expectKept(await source.load(signal), "by no key of --verify-key");
+
+    repository.commit(release("new"), second);
+    expect(await source.load(signal)).toMatchObject({ objects: [{ name: "new" }], problems: [] });
+  });
+
+  it("follows a change of the keys, also for the active and the cached commit", async () => {
+    const repository = await new TestRepository().serveHttp();
+    const [ours, other] = [repository.key("ours"), repository.key("other")];
+    const trust = (key: string): string => repository.put("keys", readFileSync(`${key}.pub`));
+    repository.commit(release("old"), ours);
+    const source = repository.source({ keys: [trust(ours)] });
+    await source.load(signal);
+
+    trust(other);
+    repository.requests.length = 0;
+    expect(await source.load(signal)).toMatchObject({ objects: [], state: { error: "InvalidSignature" } });
+    expect(repository.requests).toEqual(["ls-refs"]);
+    expect(names(await repository.source({ keys: [trust(other)] }).load(signal))).toEqual([]);
+
+    trust(ours);
+    expect(names(await source.load(signal))).toEqual(["old"]);
+  });
+
+  it.each([
+    ["", "it is empty"],
+    ["# nobody\n", "keys is not a public key"],
+    ["-----BEGIN PUBLIC KEY-----\n", "keys:1 is not a public key"],
+    ['\nt@example.test valid-before="20200101" ssh-ed25519 AAAAC3Nz\n', "keys:2 is not a public key"],
+  ])("uses no commit if the key file is %j", async (text, message) => {
+    const repository = new TestRepository();
+    repository.commit(release("a"));
+
+    const snapshot = await repository.source({ keys: [repository.put("keys", text)] }).load(signal);
+
+    expect(snapshot).toMatchObject({ objects: [], failure: { message: expect.stringContaining(message) } });
+  });
+});
