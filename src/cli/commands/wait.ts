@@ -51,7 +51,7 @@ export const waitCommand: Command = {
   examples: [
     { args: "wait --for ready --timeout 5m", does: "in a script, after a change" },
     { args: "wait --for-source addons/", does: "after addons/ was copied to the nodes" },
-    { args: "wait --commit $(git rev-parse HEAD)", does: "after git push" },
+    { args: "wait --commit 4f2a9c1", does: "after git push" },
     { args: "wait --digest $DIGEST --stable 10m", does: "before an artifact goes to the next stage" },
   ],
   exitCodes: [

@@ -63,7 +63,7 @@ function fixture(stored: Readonly<Record<number, readonly string[]>>, nodes?: La
       object: () => (state.areLive ? ({ live: live({}) } as ObjectRow) : undefined),
     },
     records,
-    lag: new LagCheck({ ...common, nodes, onEnd: () => void versions.declare() }),
+    lag: new LagCheck({ ...common, nodes, onEnd: () => void versions.declare() } as never),
     guards: { holdOf: () => undefined, isOrphaned: () => false, waitOf: () => undefined },
     evidence: { suspend: () => {} },
     pauses: {

@@ -8,6 +8,7 @@ import type { Unapplied } from "./unapplied.ts";
 
 /** The reason shown for a prune that is held because a file is unreadable or a package does not render. */
 export function describeUnreadable(file: string): string {
+  if (file === "") return "the source has an error, and may still declare this object";
   return `${file} has an error and may still declare this object: fix the file first`;
 }
 

@@ -14,6 +14,7 @@ export interface RejectedArtifact {
 /** The artifact that the desired objects came from: the active revision's artifact if there is one, otherwise the source's. */
 export function activeArtifact(decided: Decided | undefined): Artifact | undefined {
   const version = decided?.decisions.of().version;
+  if (version?.kind === "unknown") return undefined;
   return version?.kind === "revision" ? version.revision.artifact : decided?.directory.snapshot.artifact;
 }
 

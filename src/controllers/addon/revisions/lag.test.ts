@@ -26,6 +26,28 @@ function setUp(options = {}) {
   return { lag, clock, onEnd, write, findLag };
 }
 
+it.each([
+  ["the newest revision's", "a", [], undefined],
+  ["another", "b", [], { revision: { revision: 2 }, unrecorded: [] }],
+  ["the newest revision's, and later changes ran", "a", ["dns/"], { revision: { revision: 2 }, unrecorded: ["dns/"] }],
+])(
+  "decides whether the copy of an unavailable source lags if its commit is %s",
+  async (_, digest, addons, expected) => {
+    const newest = { revision: 2, artifact: { digest: "a" } };
+    const store = { list: async () => [newest], load: async () => ({ revision: 2 }) };
+    const { lag } = setUp({
+      nodes: undefined,
+      store,
+      usesRevisions: true,
+      unrecorded: { stored: { after: 2, addons } },
+    });
+
+    await lag.take({ snapshot: { artifact: { digest }, failure: { message: "down" } } } as never);
+
+    expect(lag.lag).toEqual(expected && { ...expected, reason: expect.stringContaining("revision 2 stays active") });
+  },
+);
+
 describe("files that look new", () => {
   it.each([
     ["they have settled", {}, 10_000],

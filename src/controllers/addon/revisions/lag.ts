@@ -1,8 +1,15 @@
 import { type Clock, Limiter } from "../../../async/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Revision, RevisionStore } from "../../../history/index.ts";
+import type { KubeReader } from "../../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
+import type { Artifact } from "../../../manifest/index.ts";
+import { fieldOf } from "../../../object/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
+import type { SetNames } from "../state/identity.ts";
+import { readOwn } from "../state/own-config-map.ts";
+import { STATUS_KEY } from "../state/saved-state.ts";
+import { type Unrecorded, unrecordedSince } from "../state/unrecorded.ts";
 import type { Facts, Lagging } from "../versions/decide.ts";
 import type { RecordsPorts } from "../versions/records.ts";
 import type { Lag } from "./node-lag.ts";
@@ -13,6 +20,9 @@ export interface LagCheckPorts extends Pick<RecordsPorts, "read" | "signal"> {
   /** Undefined if no other copy of the source can be newer than this one. */
   readonly nodes: Pick<NodeSets, "findLag"> | undefined;
   readonly store: Pick<RevisionStore, "load" | "list">;
+  readonly unrecorded: { readonly stored: Unrecorded | undefined };
+  readonly client: KubeReader;
+  readonly names: SetNames;
   /** If true, the newest revision is applied while the source is unavailable. Default: false. */
   readonly usesRevisions?: boolean;
   /**
@@ -41,7 +51,7 @@ const TRANSIENT = ["Unreachable", "Timeout", "ServerError", "TooManyRequests", "
 
 /**
  * Detects whether this node lags, meaning that its files may be older than those applied to the cluster. A local directory
- * can lag during a rolling upgrade of the nodes, and an OCI artifact can lag while its tag cannot be checked.
+ * can lag during a rolling upgrade of the nodes, and a commit or artifact can lag while its ref or tag cannot be checked.
  */
 export class LagCheck {
   readonly #ports: LagCheckPorts;
@@ -143,18 +153,29 @@ export class LagCheck {
   async #findFallback(): Promise<Facts["lag"]> {
     const { store, usesRevisions, log, signal } = this.#ports;
     const { failure, artifact } = this.#directory?.snapshot ?? {};
-    if (failure === undefined || usesRevisions !== true) return undefined;
+    if (failure === undefined) return undefined;
     try {
-      const newest = (await store.list(signal)).at(-1);
-      if (newest === undefined || newest.isImported) return undefined;
-      if (artifact !== undefined && artifact.digest === newest.artifact?.digest) return undefined;
+      const newest = usesRevisions === true ? (await store.list(signal)).at(-1) : undefined;
+      if (newest === undefined || newest.isImported) return artifact && (await this.#compareWithStatus(artifact));
+      const unrecorded = unrecordedSince(newest.revision, this.#ports.unrecorded.stored);
+      if (artifact && artifact.digest === newest.artifact?.digest && unrecorded.length === 0) return undefined;
       const reason = `the source is unavailable or unverified, so revision ${newest.revision} stays active`;
-      return { reason, revision: await store.load(newest.revision, signal) };
+      return { reason, revision: await store.load(newest.revision, signal), unrecorded };
     } catch (error) {
       if (isAborted(error) || isKeelsonError(error, ...TRANSIENT)) throw error;
       log.warn("cannot read the newest revision: {error}", { error: messageOf(error) });
       return undefined;
     }
+  }
+
+  /** Without a revision, only the status shows whether this node's copy is the one that was applied last. */
+  async #compareWithStatus({ digest }: Artifact): Promise<Facts["lag"]> {
+    const { client, names, signal } = this.#ports;
+    const status = (await readOwn(client, names.statusConfigMap, signal))?.data[STATUS_KEY];
+    if (status === undefined || fieldOf(fieldOf(JSON.parse(status), "artifact"), "digest") === digest) return undefined;
+    const reason =
+      "the source is unavailable or unverified, and this node's copy may be outdated, so nothing is applied";
+    return { reason, revision: undefined };
   }
 
   /**
