@@ -12,6 +12,7 @@ import { environmentCommand } from "./commands/environment.ts";
 import { fsckCommand } from "./commands/fsck.ts";
 import { historyCommand } from "./commands/history.ts";
 import { imagesCommand } from "./commands/images.ts";
+import { importCommand } from "./commands/import.ts";
 import { kubeconfigCommand } from "./commands/kubeconfig.ts";
 import { lintCommand } from "./commands/lint.ts";
 import { namesCommand } from "./commands/names.ts";
@@ -44,6 +45,7 @@ export const COMMANDS: readonly Command[] = [
   planCommand,
   applyCommand,
   addCommand,
+  importCommand,
   outdatedCommand,
   overrideCommand,
   environmentCommand,

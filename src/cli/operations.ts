@@ -19,6 +19,8 @@ export {
   fsck,
   history,
   images,
+  importReleases,
+  importSecrets,
   kubeconfig,
   lint,
   lostNodes,

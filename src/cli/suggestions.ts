@@ -23,11 +23,11 @@ const SET_FLAGS: readonly string[] = ["set", "revision-namespace"];
 /** kubectl flags that are not added to suggested commands, because they are secret or do not select a cluster or user. */
 const DROPPED_FLAGS: readonly string[] = ["token", "request-timeout", "v"];
 /**
- * If a message suggests one of these kubectl commands, flags such as `--context` are added to it. `apply` is not listed,
- * because messages mention `kubectl apply` only to say how an object was created.
+ * If a message suggests one of these kubectl commands, flags such as `--context` are added to it. `apply` counts only
+ * at the end of a pipe, because other messages mention `kubectl apply` to say how an object was created.
  */
 const KUBECTL_VERBS =
-  "annotate|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
+  "annotate|apply(?= --server-side -f -)|cordon|create namespace|delete|describe|edit|get|label|logs|patch|rollout|scale|uncordon";
 /** Matches user input that is quoted in an error: `Invalid value: "…"` or `--flag="…"`. */
 const QUOTED_INPUT = String.raw`(?:value: |=)"(?:[^"\\\n]|\\.)*"`;
 

@@ -46,6 +46,8 @@ export type * from "./history/reports.ts";
 export type { RollbackTarget } from "./history/rollback.ts";
 export { requestRollback, rollback } from "./history/rollback.ts";
 export { showRevision } from "./history/show.ts";
+export { type ImportedRelease, type ImportReport, importReleases } from "./import/import.ts";
+export { importSecrets } from "./import/secrets.ts";
 export { type ConfigMapNames, configMaps } from "./offline/config-maps.ts";
 export { images } from "./offline/images.ts";
 export { lint } from "./offline/lint.ts";

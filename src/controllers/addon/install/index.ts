@@ -8,5 +8,7 @@
  */
 
 export { disposableHooks } from "./disposable-hooks.ts";
-export { findReleases, NO_RELEASE } from "./helm-release.ts";
+export { findReleases, type HelmRelease, type HelmRevision, NO_RELEASE, readRelease } from "./helm-release.ts";
+export { inputDifferences } from "./helm-release-inputs.ts";
 export type { PackagePlan } from "./package-plan.ts";
+export { previewTakeOver } from "./take-over-preview.ts";

@@ -16,13 +16,14 @@ import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { blankGeneratorFiles, rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import type { HelmRelease } from "./helm-release.ts";
 import { chartObjectsIn } from "./kept-versions.ts";
 import { identityOf } from "./object-identity.ts";
 import { generatedSecrets, hasClaimTemplates, mayHavePasswords } from "./passwords.ts";
 import { withLiveHookValues, withStoredValues } from "./rebuilt-render.ts";
 import { type AliasedPackage, detailsOf } from "./record-sync.ts";
 import { latestOf, withRender } from "./records.ts";
-import { type Renders, returnToAdopted, type TakeOverContext, takeOver } from "./take-over.ts";
+import { type Renders, returnToAdopted, type TakeOverContext, takeOver, upgradeReasons } from "./take-over.ts";
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { locateHook, mapInParallel } from "./take-over-managers.ts";
 
@@ -86,6 +87,12 @@ export class ProgramRenders {
     // The objects are unchanged, so keep the active render's id: a new id would run the package's Jobs again. The computed
     // id could differ, because masking more values as secret changes it.
     return { ...record, active: { ...render, id: active.id } };
+  }
+
+  /** Lists why the take-over of a Helm release by this package would be an upgrade. Overrides are not applied. */
+  upgradeReasons(release: HelmRelease, found: ValidPackage, term: Term): Promise<readonly string[]> {
+    const renders = this.#rendersOf(found, { ...term, isPlan: false });
+    return upgradeReasons(release, found, { ...term, renders, accepted: undefined, overridden: (objects) => objects });
   }
 
   /**

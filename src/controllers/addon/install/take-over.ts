@@ -24,6 +24,7 @@ import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { asLive } from "./take-over-live-values.ts";
 import { installerEntries } from "./take-over-managers.ts";
 import { closestRender, fromObjects } from "./take-over-objects.ts";
+import { patchedOnce } from "./take-over-patches.ts";
 
 export type { Renders, TakeOverContext } from "./take-over-candidate.ts";
 
@@ -62,6 +63,25 @@ export async function takeOver(
     { ...migrating, active: { ...active, parts: undefined, adopted: backupOf(record.name, release) } },
     next,
     randomUUID(),
+  );
+}
+
+/**
+ * Lists why a take-over of this release would be an upgrade, each reason worded to follow "the release". It is no reason
+ * that a controller manages the release, or that another namespace stores it. Writes nothing.
+ */
+export async function upgradeReasons(
+  release: HelmRelease,
+  found: ValidPackage,
+  context: TakeOverContext,
+): Promise<readonly string[]> {
+  const plain = { ...release, controller: undefined, storage: release.newest.namespace };
+  const { obstacles, runs } = await fromRelease(plain, found, context);
+  const failure = runs.find((run) => run.failure !== undefined)?.failure;
+  if (failure !== undefined) throw failure;
+  return reasonsOf(
+    obstacles,
+    runs.flatMap((run) => run.changes),
   );
 }
 
@@ -120,7 +140,7 @@ async function differencesFrom(
  * first render.
  */
 async function fromRelease(release: HelmRelease, found: ValidPackage, context: TakeOverContext): Promise<Candidate> {
-  const { renders, signal } = context;
+  const { renders } = context;
   const { deployed, newest, storage, controller, writers } = release;
   const { name, version, appVersion } = (deployed ?? newest).chart.metadata;
   const subject = `the Helm release ${newest.namespace}/${found.descriptor.metadata.name} (${name} ${version})`;
@@ -138,12 +158,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   const inputs = await differencesFrom(deployed, found, context);
   const isUpgrade = isUnfinished || inputs.length > 0;
   const rendered = await renders.first(isUpgrade || deployed.version > 1);
-  const text = [deployed, ...deployed.hooks].map(({ manifest }) => manifest).join("\n---\n");
-  const released = await renders.renderer.fromManifest(found, text, {
-    client: context.client,
-    isUpgrade: rendered.isUpgrade === true,
-    signal,
-  });
+  const released = await patchedOnce(deployed, { found, rendered, isUpgrade }, context);
   const objects = withOrigins(released.objects, rendered);
   // If the release's Secrets are stored outside the package's namespace, take the hooks from the package's files. The dry
   // runs check only the release's objects, so nothing would verify the hooks in those Secrets.
@@ -199,13 +214,17 @@ function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
 
 function refusal(name: string, candidate: Candidate, changes: readonly string[]): KeelsonError {
   const { subject, obstacles, isInstalled, isUpgrade } = candidate;
-  const reasons = [...obstacles, ...(changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`])];
+  const reasons = reasonsOf(obstacles, changes);
   const upgrade = "correct the package, or accept it as an upgrade, which runs hooks and can replace generated values,";
   const remedy = isInstalled ? (isUpgrade ? upgrade : "take it over as it is") : "install the package in its place";
   return new KeelsonError(
     "Refused",
     `${subject} ${reasons.join(", and ")}. Nothing was written: ${remedy} with keelson adopt helm/${name}`,
   );
+}
+
+function reasonsOf(obstacles: readonly string[], changes: readonly string[]): readonly string[] {
+  return [...obstacles, ...(changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`])];
 }
 
 function listed(differences: readonly string[]): string {

@@ -1,0 +1,57 @@
+import { KeelsonError } from "../../errors/index.ts";
+import { type Command, OUTPUT_OPTION } from "../command.ts";
+import { EXIT } from "../exit-codes.ts";
+
+/** Writes a package for each Helm release of the cluster. */
+export const importCommand: Command = {
+  kind: "backed",
+  name: "import",
+  group: "keep",
+  summary: "write a package for each Helm release of the cluster",
+  description:
+    "Reads the cluster's Helm releases, also those of Flux and k3s, and writes a package for each into the add-on directory, with the release's chart and values. Secret values are encrypted with the directory's SOPS rules, or stay behind a valuesFrom reference. It then says which packages take their release over without a restart, and prints the next commands. It writes nothing to the cluster, and overwrites no file. With -n it imports only the releases of that namespace.",
+  operands: [{ name: "RELEASE...", help: "only these releases: NAME or NAMESPACE/NAME" }],
+  options: [
+    {
+      name: "repo",
+      value: "URL",
+      repeated: true,
+      help: "also search this chart repository or oci:// path; repeatable",
+    },
+    { name: "chart", value: "PATH", help: "the chart of the one RELEASE: a folder, an archive or its URL" },
+    { name: "secrets", help: "instead, print the Secrets that the imported packages need, for a pipe to kubectl" },
+    OUTPUT_OPTION,
+  ],
+  examples: [
+    { args: "import --addon-path addons/", does: "import all releases" },
+    { args: "import coredns --repo https://charts.example.com --addon-path addons/", does: "import one" },
+  ],
+  exitCodes: [{ code: EXIT.changes, meaning: "a release differs from its package, or was not imported" }],
+  settings: "plan",
+  takesDirectory: false,
+  async run({ operations, settings, io, host, options, allOf, operands: names }) {
+    const [chart, repos] = [options.get("chart"), allOf("repo")];
+    if (chart !== undefined && (names.length !== 1 || repos.length > 0))
+      throw new KeelsonError("InvalidFlag", "--chart needs exactly one RELEASE, and no --repo");
+    if (!repos.every((url) => /^[a-z][a-z0-9+]*:\/\//.test(url)))
+      throw new KeelsonError(
+        "InvalidFlag",
+        "--repo must be a URL, such as https://charts.example.com or oci://HOST/PATH",
+      );
+    const { formatJson, printReport } = await import("../print/report.ts");
+    if (options.has("secrets")) {
+      if (host.stdout.isTerminal)
+        throw new KeelsonError(
+          "InvalidFlag",
+          "--secrets prints secret values: pipe it to kubectl apply --server-side -f -",
+        );
+      const items = await operations.importSecrets(settings, names, io);
+      host.stdout.write(formatJson({ apiVersion: "v1", kind: "List", items }));
+      return EXIT.ok;
+    }
+    const report = await operations.importReleases(settings, { names, repos, chart }, io);
+    const { printImport } = await import("../print/import.ts");
+    printReport(host, options, { report, print: printImport });
+    return report.releases.every(({ outcome }) => outcome === "takes-over") ? EXIT.ok : EXIT.changes;
+  },
+};

@@ -1,0 +1,163 @@
+// Reads a release's declaration from its Flux HelmRelease (helm.toolkit.fluxcd.io, v2 and its betas).
+
+import { createHash } from "node:crypto";
+import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../object/index.ts";
+import { mergeValues, type PackagePatch, valueIn, withTarget } from "../../source/index.ts";
+import { inRepository } from "./chart.ts";
+import {
+  type ClusterObjects,
+  type Declaration,
+  listAt,
+  mappingAt,
+  type SecretKey,
+  textAt,
+  valueAt,
+} from "./declaration.ts";
+import { idOf, type ReleaseName } from "./releases.ts";
+import { formatValues, parseValues } from "./values-text.ts";
+
+const HELM_RELEASE = { group: "helm.toolkit.fluxcd.io", kind: "HelmRelease" } as const;
+const KUSTOMIZATION = { group: "kustomize.toolkit.fluxcd.io", kind: "Kustomization" } as const;
+const MAX_RELEASE_NAME = 53;
+
+/** The declaration of a release; undefined if no HelmRelease manages it. */
+export async function fluxDeclaration(release: ReleaseName, cluster: ClusterObjects): Promise<Declaration | undefined> {
+  // A HelmRelease with a kubeConfig installs into another cluster.
+  const all = (await cluster.list(HELM_RELEASE)).filter(({ spec }) => !fieldOf(spec, "kubeConfig"));
+  const object = all.find((each) => idOf(releaseOf(each)) === idOf(release));
+  if (object === undefined) return undefined;
+  const own = targetOf(object.metadata, "");
+  const named = (list: KubeObject): readonly string[] =>
+    listAt(list, "spec.dependsOn").map((each) => idOf(targetOf(each, list.metadata.namespace ?? "")));
+  const byId = new Map(all.map((each) => [idOf(targetOf(each.metadata, "")), each]));
+  const missing = named(object).filter((id) => !byId.has(id));
+  return {
+    controller: { kind: HELM_RELEASE.kind, ...own },
+    ...(await chartOf(object, cluster)),
+    ...(await valuesOf(object, cluster)),
+    substituted: await substitutedInto(object, cluster),
+    dependencies: named(object).flatMap((id) => [byId.get(id) ?? []].flat().map(releaseOf)),
+    spec: specOf(object),
+    notes: [
+      ...missing.map((id) => `its dependency on the HelmRelease ${id}, which does not exist, is left out`),
+      ...(listAt(object, "spec.driftDetection.ignore").length === 0
+        ? []
+        : ["driftDetection.ignore does not carry over: add keelson.dev/ignore-fields to those objects with a patch"]),
+    ],
+  };
+}
+
+function targetOf(reference: unknown, namespace: string): ReleaseName {
+  return { namespace: textAt(reference, "namespace") || namespace, name: textAt(reference, "name") };
+}
+
+/** The release of a HelmRelease. Flux shortens a name that is too long for Helm, and appends a hash. */
+function releaseOf({ spec, metadata: { name = "", namespace = "" } }: KubeObject): ReleaseName {
+  const target = textAt(spec, "targetNamespace");
+  const full = textAt(spec, "releaseName") || (target === "" ? name : `${target}-${name}`);
+  const short = `${full.slice(0, 40)}-${createHash("sha256").update(full).digest("hex").slice(0, 12)}`;
+  return { name: full.length > MAX_RELEASE_NAME ? short : full, namespace: target || namespace };
+}
+
+async function chartOf(
+  { spec, metadata: { namespace = "" } }: KubeObject,
+  cluster: ClusterObjects,
+): Promise<Pick<Declaration, "charts" | "chartHint" | "hasOtherDefaults">> {
+  const sourceOf = (reference: unknown, within: string): Promise<KubeObject | undefined> =>
+    cluster.get({ group: "source.toolkit.fluxcd.io", kind: textAt(reference, "kind") }, targetOf(reference, within));
+  const referenced = await sourceOf(fieldOf(spec, "chartRef"), namespace);
+  if (textAt(spec, "chartRef.kind") === "OCIRepository") {
+    const chart = textAt(referenced, "spec.url");
+    // The tag need not be the chart's version. The revision is `TAG@sha256:…`, or only the digest.
+    const [, tag = textAt(referenced, "spec.ref.tag")] =
+      /^([^@]+)@/.exec(textAt(referenced, "status.artifact.revision")) ?? [];
+    const digest = textAt(referenced, "spec.ref.digest");
+    const pinned = digest === "" ? [] : [{ chart: `${chart}@${digest}` }];
+    const tagged = tag === "" ? [] : [{ chart, version: tag.replaceAll("_", "+") }];
+    return { charts: chart.startsWith("oci://") ? [...tagged, { chart }, ...pinned] : [] };
+  }
+  const template = referenced?.spec ?? valueAt(spec, "chart.spec");
+  const source = await sourceOf(fieldOf(template, "sourceRef"), referenced?.metadata.namespace ?? namespace);
+  const [chart, url, kind] = [
+    textAt(template, "chart"),
+    textAt(source, "spec.url"),
+    textAt(template, "sourceRef.kind"),
+  ];
+  const hasOtherDefaults = listAt(template, "valuesFiles").length > 0 || textAt(template, "valuesFile") !== "";
+  if (kind === "HelmRepository") return { charts: inRepository(url, chart), hasOtherDefaults };
+  const chartHint = `Flux takes it from ${chart} in the ${kind} ${textAt(template, "sourceRef.name")}`;
+  return { charts: [], hasOtherDefaults, chartHint: kind === "" ? undefined : chartHint };
+}
+
+/** The values of ConfigMaps count as the HelmRelease's own, so they move into the package. */
+async function valuesOf(
+  { spec, metadata: { namespace = "" } }: KubeObject,
+  cluster: ClusterObjects,
+): Promise<Pick<Declaration, "openValues" | "secretKeys">> {
+  const secretKeys: SecretKey[] = [];
+  let [files, targets]: [JsonObject, { path: string; value: unknown }[]] = [{}, []];
+  for (const reference of listAt(spec, "valuesFrom")) {
+    const key = {
+      ...targetOf(reference, namespace),
+      valuesKey: textAt(reference, "valuesKey") || "values.yaml",
+      targetPath: textAt(reference, "targetPath") || undefined,
+      isOptional: fieldOf(reference, "optional") === true,
+      isLiteral: fieldOf(reference, "literal") === true,
+    };
+    if (textAt(reference, "kind") !== "ConfigMap") {
+      secretKeys.push(key);
+      continue;
+    }
+    const text = (await cluster.data("ConfigMap", key)).get(key.valuesKey);
+    if (text === undefined) continue;
+    if (key.targetPath === undefined) files = mergeValues(files, parseValues(text) ?? {});
+    else targets = [...targets, { path: key.targetPath, value: key.isLiteral ? text : valueIn(text) }];
+  }
+  return { secretKeys, openValues: targets.reduce(withTarget, mergeValues(files, mappingAt(spec, "values"))) };
+}
+
+/** The values of the Secrets from which the HelmRelease's Kustomization replaces `${variables}`. */
+async function substitutedInto({ metadata }: KubeObject, cluster: ClusterObjects): Promise<readonly string[]> {
+  const [name = "", namespace = ""] = ["name", "namespace"].map(
+    (key) => metadata.labels?.[`${KUSTOMIZATION.group}/${key}`],
+  );
+  const secrets = listAt(await cluster.get(KUSTOMIZATION, { name, namespace }), "spec.postBuild.substituteFrom").filter(
+    (each) => textAt(each, "kind") === "Secret",
+  );
+  const data = await Promise.all(secrets.map((each) => cluster.data("Secret", targetOf(each, namespace))));
+  return data.flatMap((each) => [...each.values()]);
+}
+
+function specOf({ spec }: KubeObject): Declaration["spec"] {
+  const renderers = listAt(spec, "postRenderers").map((each) => fieldOf(each, "kustomize"));
+  const patches = [...renderers.flatMap(patchesOf), ...commonPatch(mappingAt(spec, "commonMetadata"))];
+  const images = renderers.flatMap((each) => listAt(each, "images")).filter(isJsonObject);
+  const installsCrds = (textAt(spec, "install.crds") || (valueAt(spec, "install.skipCRDs") ? "Skip" : "")) !== "Skip";
+  return {
+    ...(patches.length > 0 && { patches }),
+    ...(images.length > 0 && { images }),
+    ...(valueAt(spec, "upgrade.disableHooks") === true && { hooks: "Skip" }),
+    ...(!installsCrds && !textAt(spec, "upgrade.crds").startsWith("Create") && { crds: "Skip" }),
+  };
+}
+
+/** The patches of a post-renderer. `patchesStrategicMerge` and `patchesJson6902` are fields of the beta versions. */
+function patchesOf(kustomize: unknown): readonly PackagePatch[] {
+  const entry = (patch: unknown, target: unknown): PackagePatch => ({
+    ...(isJsonObject(target) && { target }),
+    patch: typeof patch === "string" ? patch : formatValues(patch),
+  });
+  const targeted = (each: unknown): PackagePatch => entry(fieldOf(each, "patch"), fieldOf(each, "target"));
+  return [
+    ...listAt(kustomize, "patches").map(targeted),
+    ...listAt(kustomize, "patchesStrategicMerge").map((each) => entry(each, undefined)),
+    ...listAt(kustomize, "patchesJson6902").map(targeted),
+  ];
+}
+
+/** `commonMetadata` as a patch of all objects. With a target, kustomize ignores the patch's own kind and name. */
+function commonPatch(metadata: JsonObject): readonly PackagePatch[] {
+  if (Object.keys(metadata).length === 0) return [];
+  const patch = formatValues({ apiVersion: "v1", kind: "Any", metadata: { name: "any", ...metadata } });
+  return [{ target: { name: ".*" }, patch }];
+}

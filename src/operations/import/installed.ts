@@ -1,0 +1,30 @@
+import type { HelmRelease, HelmRevision } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { type ClusterObjects, type Declaration, UNDECLARED } from "./declaration.ts";
+import { fluxDeclaration } from "./flux.ts";
+import { k3sDeclaration } from "./k3s.ts";
+import type { ListedRelease, ReleaseName } from "./releases.ts";
+import { type SplitValues, splitValues } from "./values.ts";
+
+/** All that the cluster says about a release. */
+export interface Installed extends ReleaseName {
+  readonly release: HelmRelease;
+  /** The last revision that was deployed. */
+  readonly revision: HelmRevision;
+  readonly declared: Declaration;
+  readonly values: SplitValues;
+}
+
+/**
+ * Reads the controller's objects and the values of a release.
+ *
+ * @throws KeelsonError if the release cannot be imported
+ */
+export async function readInstalled(listed: ListedRelease, cluster: ClusterObjects): Promise<Installed> {
+  if ("problem" in listed) throw new KeelsonError("Unreadable", listed.problem);
+  const { deployed: revision, newest } = listed.release;
+  if (revision === undefined)
+    throw new KeelsonError("Refused", `it is ${newest.info.status}, and no revision of it is deployed`);
+  const declared = (await fluxDeclaration(listed, cluster)) ?? (await k3sDeclaration(listed, cluster)) ?? UNDECLARED;
+  return { ...listed, revision, declared, values: await splitValues(revision, declared, cluster) };
+}
