@@ -136,7 +136,7 @@ describe("the server", () => {
     expect(second.status).toBe(304);
   });
 
-  it("writes long integers as they came", async () => {
+  it("writes long integers as they came, under a schema that has no type", async () => {
     const definition = {
       metadata: { name: "ints.x.test" },
       spec: {
@@ -148,7 +148,7 @@ describe("the server", () => {
             name: "v1",
             served: true,
             storage: true,
-            schema: { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } },
+            schema: { openAPIV3Schema: { "x-kubernetes-preserve-unknown-fields": true } },
           },
         ],
       },

@@ -13,7 +13,7 @@ import {
 import type { DesiredObject } from "./desired.ts";
 import { withHelmMarks } from "./helm-marks.ts";
 import type { SetIdentity } from "./set.ts";
-import { withoutYieldedFields } from "./yielded-fields.ts";
+import { withoutYieldedFields, withRolloutHash } from "./yielded-fields.ts";
 
 /**
  * Builds the object to send from its manifest. Sets or drops the namespace, adds the set's labels and, in Reconcile mode,
@@ -41,17 +41,18 @@ export function initialTree(desired: DesiredObject, identity: SetIdentity): Kube
 }
 
 /**
- * Builds the object to apply over `live`. It differs from {@link desiredTree} in two ways. First, fields listed in
+ * Builds the object to apply over `live`. It differs from {@link desiredTree} in three ways. First, fields listed in
  * `keelson.dev/ignore-fields` get their live values if the apply would otherwise erase them. Second, a package's object
  * omits the fields that Keelson leaves to other managers, such as autoscaled replicas. Those fields are applied again when
- * the manifest changes.
+ * the manifest changes. Third, a Service keeps the selector key of Argo Rollouts.
  */
 export function treeOnto(
   live: KubeObject,
   desired: DesiredObject,
   { identity, isAdopted }: { readonly identity: SetIdentity; readonly isAdopted: boolean },
 ): KubeObject {
-  const tree = desiredTree(ignoresFields(desired) ? withLiveValues(desired, live) : desired, identity, isAdopted);
+  const declared = desiredTree(ignoresFields(desired) ? withLiveValues(desired, live) : desired, identity, isAdopted);
+  const tree = withRolloutHash(declared, live, identity.manager);
   const isUpgrade = live.metadata.annotations?.[APPLIED_ANNOTATION]?.startsWith(desired.digest) === false;
   return desired.manifest.package === undefined || isUpgrade
     ? tree

@@ -2,16 +2,20 @@
 // - A webhook's `failurePolicy`. Reverting it from `Fail` to `Ignore` would let requests bypass a failing webhook.
 // - `spec.replicas`. Reverting it would undo the work of an autoscaler.
 //
+// In any Service, it keeps the key that Argo Rollouts adds to the selector. Without that key, preview Pods get live traffic.
+//
 // This module has no side effects.
 
 import type { ManifestObject } from "../manifest/index.ts";
 import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.ts";
-import { entryOf, fieldOf, isJsonObject, type JsonObject, ownsField } from "../object/index.ts";
+import { entryOf, equalJson, fieldOf, isJsonObject, type JsonObject, ownsField } from "../object/index.ts";
 
 const REPLICAS: FieldPath = ["spec", "replicas"];
+const ROLLOUT_HASH = "rollouts-pod-template-hash";
 
-/** Whether {@link withoutYieldedFields} might remove a field for this object. Needs only the metadata of `live`. */
+/** Whether Keelson might leave a field of this object to another manager. Works with only the metadata of `live`. */
 export function mayYield(live: KubeObject, kind: string): boolean {
+  if (kind === "Service") return live.spec === undefined || rolloutHashOf(live) !== undefined;
   return kind.endsWith("WebhookConfiguration") || live.metadata.managedFields?.some(isOfAutoscaler) === true;
 }
 
@@ -20,7 +24,25 @@ export function yieldsFields(
   { manifest }: { readonly manifest: ManifestObject },
   live: { readonly mayYield?: boolean },
 ): boolean {
-  return manifest.package !== undefined && live.mayYield === true;
+  return (manifest.package !== undefined || manifest.kind === "Service") && live.mayYield === true;
+}
+
+function rolloutHashOf({ spec }: KubeObject): unknown {
+  return fieldOf(fieldOf(spec, "selector"), ROLLOUT_HASH);
+}
+
+/**
+ * Keeps the key that Argo Rollouts has added to a Service's selector. A selector is atomic: it has one owner, and an apply
+ * replaces all of it. So it is omitted if another manager owns it and only that key differs, and otherwise gets the key.
+ */
+export function withRolloutHash(tree: KubeObject, live: KubeObject, manager: string): KubeObject {
+  const [{ spec }, hash] = [tree, rolloutHashOf(live)];
+  if (tree.kind !== "Service" || hash === undefined || !isJsonObject(spec) || !isJsonObject(spec.selector)) return tree;
+  if (rolloutHashOf(tree) !== undefined) return tree;
+  const selector = { ...spec.selector, [ROLLOUT_HASH]: hash };
+  const isOurs = ownsField(entryOf(live, manager, "Apply"), ["spec", "selector"]);
+  const isLeft = !isOurs && equalJson(selector, fieldOf(live.spec, "selector"));
+  return { ...tree, spec: isLeft ? without(spec, "selector") : { ...spec, selector } };
 }
 
 /**

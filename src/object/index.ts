@@ -67,7 +67,14 @@ export {
   withGivenUp,
   withoutLeaks,
 } from "./managed-fields/index.ts";
-export { hasProtection, isPruneDisabled, mistypedMarks, protectionKeys } from "./marks.ts";
+export {
+  type ConfirmationMark,
+  confirmationMark,
+  hasProtection,
+  isPruneDisabled,
+  mistypedMarks,
+  protectionKeys,
+} from "./marks.ts";
 export { isSecret, maskSecret, maskSecretPair } from "./mask-secret.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
 export type { Leaf } from "./masked-fields.ts";
@@ -131,4 +138,4 @@ export {
   ROLLBACK_AFTER_ANNOTATION,
   SYSTEM_NAMESPACES,
 } from "./well-known.ts";
-export { isLongRunning, isWorkload, POD_KINDS } from "./workloads.ts";
+export { hasNodeNetwork, isLongRunning, isWorkload, POD_KINDS } from "./workloads.ts";

@@ -60,6 +60,12 @@ export interface MistypedMark {
   readonly path: FieldPath;
 }
 
+/** A label or annotation that asks for a confirmation before a prune. */
+export interface ConfirmationMark {
+  readonly key: string;
+  readonly value: string;
+}
+
 type Marks = Partial<Pick<KubeObject["metadata"], "annotations" | "labels">>;
 
 const PROTECTIONS: readonly string[] = [PRUNE_ANNOTATION, RESOURCE_POLICY];
@@ -69,10 +75,25 @@ export function isPruneDisabled(annotations: Readonly<Record<string, string>>): 
   return PROTECTIONS.some((key) => isValid(key, annotations[key]));
 }
 
+const FLUX_PRUNE = "kustomize.toolkit.fluxcd.io/prune";
+const ARGO_OPTIONS = "argocd.argoproj.io/sync-options";
+const ARGO_PROTECTION = /^(?:Prune|Delete)=(?:false|confirm)$/i;
+
+/** The label or annotation by which an object asks for a confirmation before it is pruned: Flux's or Argo CD's. */
+export function confirmationMark({ annotations, labels }: Marks): ConfirmationMark | undefined {
+  // Flux also reads a label, and ignores the case of the value.
+  if ([annotations, labels].some((each) => each?.[FLUX_PRUNE]?.toLowerCase() === "disabled"))
+    return { key: FLUX_PRUNE, value: "disabled" };
+  const options = annotations?.[ARGO_OPTIONS]?.split(",").map((each) => each.trim());
+  const value = options?.find((each) => ARGO_PROTECTION.test(each));
+  return value === undefined ? undefined : { key: ARGO_OPTIONS, value };
+}
+
 /** The keys of the labels and annotations that protect an object from pruning, or seem to be meant to. */
 export function protectionKeys(metadata: Marks): readonly string[] {
   return [
     ...PROTECTIONS.filter((key) => isValid(key, metadata.annotations?.[key])),
+    ...[confirmationMark(metadata)?.key ?? []].flat(),
     ...mistypedMarks(metadata).map(({ path }) => String(path.at(-1))),
   ];
 }

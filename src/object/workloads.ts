@@ -1,3 +1,4 @@
+import { fieldOf } from "./json-value.ts";
 import { groupKindKey } from "./ref.ts";
 import type { GroupKind } from "./types.ts";
 
@@ -24,4 +25,20 @@ export function isWorkload(kind: GroupKind): boolean {
 /** Whether objects of a kind are workloads that keep running. A Job does not. */
 export function isLongRunning(kind: GroupKind): boolean {
   return isWorkload(kind) && kind.kind !== "Job";
+}
+
+/**
+ * Whether the objects include a `system-node-critical` DaemonSet on the host network, such as a CNI plugin or kube-proxy.
+ * Removing one can leave nodes unable to start Pods.
+ */
+export function hasNodeNetwork(objects: readonly unknown[]): boolean {
+  return objects.some((object) => {
+    const pod = fieldOf(fieldOf(fieldOf(object, "spec"), "template"), "spec");
+    return (
+      fieldOf(object, "kind") === "DaemonSet" &&
+      fieldOf(object, "apiVersion") === "apps/v1" &&
+      fieldOf(pod, "hostNetwork") === true &&
+      fieldOf(pod, "priorityClassName") === "system-node-critical"
+    );
+  });
 }

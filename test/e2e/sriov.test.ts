@@ -130,11 +130,13 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
   });
 
   it.for([
-    ["keelson", ["sriov-webhook"]],
-    ["webhook", ["start", "--alsologtostderr=true", "--v=3"]],
+    ["keelson", ["sriov-webhook"], "nicSelector is empty"],
+    ["webhook", ["start", "--alsologtostderr=true", "--v=3"], "nicSelector is empty"],
+    // Only the rules after 1.6 reject the resource name.
+    ["webhook", ["start"], "must start and end with"],
   ] as const)(
     "%s %j serves the API server over TLS, and reloads its certificate without a restart",
-    async ([program, words]) => {
+    async ([program, words, rejection]) => {
       const nics = {
         apiVersion: "v1",
         kind: "ConfigMap",
@@ -172,6 +174,10 @@ describeWithControlPlane("the built program's SR-IOV commands", (plane) => {
 
       await register(first.certificate);
       await expectDenied(other);
+      const spec = { resourceName: "vf_", nodeSelector: {}, numVfs: 1, nicSelector: {} };
+      const policy = { ...other, kind: "SriovNetworkNodePolicy", spec };
+      const policies = `/apis/${other.apiVersion}/namespaces/${NAMESPACE}/sriovnetworknodepolicies`;
+      await expect(admin.create(policies, policy)).rejects.toThrow(rejection);
       expect(await fingerprintOf(port)).toBe(await fingerprintOfText(first.certificate));
 
       const second = createLoopbackCertificate();
@@ -234,7 +240,7 @@ function registration(port: string, ca: string): object {
             apiGroups: ["sriovnetwork.openshift.io"],
             apiVersions: ["v1"],
             operations: ["CREATE", "UPDATE"],
-            resources: ["sriovoperatorconfigs"],
+            resources: ["sriovoperatorconfigs", "sriovnetworknodepolicies"],
           },
         ],
       },

@@ -298,8 +298,12 @@ describeWithApiServer(
       const live = await admin.find("/api/v1/namespaces/kube-public");
       expect(live.metadata.uid).toBe(before.metadata.uid);
       expect(live.metadata.deletionTimestamp).toBeUndefined();
-      expect(live.metadata.labels).toEqual({ "kubernetes.io/metadata.name": "kube-public", theirs: "1" });
-      expect(live.metadata.annotations).toBeUndefined();
+      expect(live.metadata.labels).toEqual({
+        "kubernetes.io/metadata.name": "kube-public",
+        purpose: "system",
+        theirs: "1",
+      });
+      expect(live.metadata.annotations).toEqual({ "example.dev/note": "ours" });
       expect(managersOf(live).filter((name) => name.startsWith("keelson"))).toEqual([]);
       expect(daemon.outcomesOf("kube-public").filter((outcome) => outcome === "released")).toHaveLength(1);
     });

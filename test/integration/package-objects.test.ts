@@ -107,6 +107,47 @@ describeWithControlPlane(
       await reverted(scaled);
     });
 
+    it.each(["package", "plain"])("keep the selector key of Argo Rollouts, as in a %s Service", async (set) => {
+      const name = `rollout-${set}`;
+      const service = (app: string, port: number) =>
+        reconciled(
+          object("v1", "Service", name, { spec: { selector: { app }, ports: [{ port: 80, targetPort: port }] } }),
+        );
+      const first = service("web", 80);
+      const select = (selector: object, manager = "rollouts-controller") =>
+        admin.patch(pathOf(first), { spec: { selector } }, { manager });
+      const hash = (value: string | null) => ({ "rollouts-pod-template-hash": value });
+      const selectorAt = (port: number) =>
+        eventually(`the port is ${port}, and the edit is reverted`, async () => {
+          const { spec, metadata } = await live(first);
+          const isApplied = metadata.annotations?.["keelson.dev/applied"] !== undefined;
+          return isApplied && spec.ports[0].targetPort === port && !spec.selector.edit && spec.selector;
+        });
+      await admin.create("/api/v1/namespaces/default/services", object("v1", "Service", name, { spec: first.spec }));
+      await select(hash("a"));
+      const files = set === "plain" ? { "s/release.yaml": file(first) } : packaged("s", first);
+      let daemon = await startDaemon(plane(), { set: name, files });
+      expect(await selectorAt(80)).toEqual({ app: "web", ...hash("a") });
+      await daemon.converged();
+      const before = await applies(name);
+
+      await select(hash("b"));
+      await daemon.converged();
+      await daemon.stop();
+      daemon = await startDaemon(plane(), { set: name, directory: daemon.path });
+      await daemon.converged();
+      expect(await applies(name)).toBe(before);
+      daemon.write("s/release.yaml", file(service("web", 81)));
+      expect(await selectorAt(81)).toEqual({ app: "web", ...hash("b") });
+      await select({ edit: "x" }, "kubectl-edit");
+      expect(await selectorAt(81)).toEqual({ app: "web", ...hash("b") });
+      await select(hash("c"));
+      daemon.write("s/release.yaml", file(service("next", 82)));
+      expect(await selectorAt(82)).toEqual({ app: "next", ...hash("c") });
+      await select({ ...hash(null), edit: "x" });
+      expect(await selectorAt(82)).toEqual({ app: "next" });
+    });
+
     it("cost no apply at a restart if the API server stores another text, and are still repaired", async () => {
       const account = object("v1", "ServiceAccount", "text-account", { imagePullSecrets: [] });
       const quota = object("v1", "ResourceQuota", "text-quota", { spec: { hard: { "requests.storage": "1024Gi" } } });

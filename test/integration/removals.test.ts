@@ -123,6 +123,55 @@ describeWithControlPlane("removals", (plane) => {
     expect((await admin.find(pathOf(resource))).metadata.deletionTimestamp).toBeUndefined();
   });
 
+  it("holds objects that Flux or Argo CD would keep, and names the set's own objects in a Namespace", async () => {
+    const marked = (name: string, metadata: object) => reconciled(object("v1", "ConfigMap", name, { metadata }));
+    const flux = { "kustomize.toolkit.fluxcd.io/prune": "disabled" };
+    const argo = (value: string) => ({ annotations: { "argocd.argoproj.io/sync-options": value } });
+    const held = [
+      marked("tools-flux", { annotations: flux }),
+      marked("tools-label", { labels: flux }),
+      marked("tools-prune", argo("Prune=false")),
+      marked("tools-delete", argo("Replace=true, Delete=false")),
+    ];
+    const other = marked("tools-other", argo("PruneLast=false"));
+    const metadata = { namespace: "tools", labels: { "addonmanager.kubernetes.io/mode": "EnsureExists" } };
+    const rest = reconciled(configMap("tools-rest"));
+    const daemon = await startEngine(plane(), { set: "tools" });
+    await daemon.declare(
+      ...held,
+      other,
+      reconciled(namespace("tools")),
+      object("v1", "Secret", "key", { metadata }),
+      rest,
+    );
+    await daemon.converged();
+
+    await daemon.declare(rest);
+
+    await eventually("the rest is pruned", async () => daemon.kept().tools && !(await admin.get(pathOf(other))));
+    expect(held.map((each) => daemon.kept()[each.metadata.name ?? ""])).toEqual(held.map(() => "prune-confirm"));
+    expect(daemon.engine.status().kept.map(({ reason }) => reason)).toContain(
+      "it contains objects of this set that are not deleted automatically: Secret tools/key",
+    );
+    daemon.engine.confirm([(await admin.find(pathOf(held[0]!))).metadata.uid]);
+    await eventually("it is deleted", async () => !(await admin.get(pathOf(held[0]!))));
+  });
+
+  it("leaves an object that existed before its file all labels but Keelson's", async () => {
+    const metadata = { labels: { team: "a" }, annotations: { note: "b" } };
+    const [old, rest] = [object("v1", "ConfigMap", "older", { metadata }), reconciled(configMap("older-rest"))];
+    await admin.create("/api/v1/namespaces/default/configmaps", old);
+    const daemon = await startEngine(plane(), { set: "older" });
+    await daemon.declare(reconciled(old), rest);
+    await daemon.converged();
+
+    await daemon.declare(rest);
+
+    await eventually("it is orphaned", () => daemon.outcomesOf("older").includes("released"));
+    const { labels, annotations } = (await admin.find(pathOf(old))).metadata;
+    expect({ labels, annotations }).toEqual(metadata);
+  });
+
   it("holds a Namespace that contains others' objects, until a user confirms exactly that", async () => {
     const ns = reconciled(namespace("m7"));
     const ours = reconciled(object("v1", "ConfigMap", "m7-ours", { metadata: { namespace: "m7" }, data: {} }));

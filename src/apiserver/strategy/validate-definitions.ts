@@ -12,6 +12,8 @@ export function validateDefinitionUpdate(definition: JsonObject, old: JsonObject
   checkImmutable("spec.names.kind", objectAt(spec, "names")?.kind, objectAt(before, "names")?.kind, errors);
 }
 
+const PRESERVE = "x-kubernetes-preserve-unknown-fields";
+
 /** Checks a CustomResourceDefinition before it is stored. */
 export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
   const spec = objectAt(definition, "spec") ?? {};
@@ -36,7 +38,8 @@ export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
     const schema = objectAt(objectAt(version, "schema"), "openAPIV3Schema");
     const path = `spec.versions[${index}].schema.openAPIV3Schema`;
     if (schema === undefined) errors.required(path, "schemas are required");
-    else if (schema.type !== "object") errors.invalid(`${path}.type`, schema.type ?? "", "must be object at the root");
+    else if (schema.type !== "object" && !(schema.type === undefined && schema[PRESERVE] === true))
+      errors.invalid(`${path}.type`, schema.type ?? "", "must be object at the root");
     else checkStructural(schema, path, errors);
   }
 }
@@ -46,8 +49,7 @@ export function validateCrd(definition: JsonObject, errors: FieldErrors): void {
  * `x-kubernetes-list-type: map` needs keys.
  */
 function checkStructural(schema: JsonObject, path: string, errors: FieldErrors): void {
-  const isAny =
-    schema["x-kubernetes-int-or-string"] === true || schema["x-kubernetes-preserve-unknown-fields"] === true;
+  const isAny = schema["x-kubernetes-int-or-string"] === true || schema[PRESERVE] === true;
   if (schema.type === undefined && !isAny)
     errors.required(`${path}.type`, "must not be empty for specified object fields");
   if (schema.type === "array" && !isJsonObject(schema.items)) errors.required(`${path}.items`, "must be specified");

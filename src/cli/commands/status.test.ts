@@ -125,6 +125,34 @@ describe("keelson wait", () => {
     expect(ran).toEqual({ code: 4, out: "", err: `keelson: not ready within 10ms: ${text}\n` });
   });
 
+  it.concurrent.each(["status", "watchStatus"] as const)(
+    "outlasts an outage during %s, until the timeout",
+    async (name) => {
+      const wait = (failures: number, timeout: string) => {
+        const operations = withStatus(report);
+        let calls = 0;
+        const failing = (...args: unknown[]) =>
+          calls++ < failures
+            ? Promise.reject(new KeelsonError("Unreachable", "no response"))
+            : Reflect.apply(operations[name]!, undefined, args);
+        return runCli(["wait", "--for=converged", "--timeout", timeout], {
+          operations: { ...operations, [name]: failing },
+        });
+      };
+
+      const [short, long] = await Promise.all([wait(1, "1m"), wait(99, "2s")]);
+
+      expect(short.code).toBe(0);
+      expect(long).toMatchObject({ code: 4, err: "keelson: not converged within 2s: no response\n" });
+    },
+  );
+
+  it.concurrent("prints what it waits for without a terminal", { timeout: 30_000 }, async () => {
+    const { err } = await runCli(["wait", "--timeout", "6s"], { operations: withStatus(report) });
+
+    expect(err).toMatch(/^keelson: waiting: 1 of 2 are ready.*\nkeelson: not ready within 6s/);
+  });
+
   it("does not ignore lost nodes while automatic rollback finds the upgrade unhealthy", async () => {
     const upgrades = [{ addon: "dns.yaml", revision: 1, rollbackAfter: "5m", reason: "not ready" }];
     const wait = (status: StatusReport) =>

@@ -1,4 +1,4 @@
-import { withTimeout } from "../../async/index.ts";
+import { systemClock, withTimeout } from "../../async/index.ts";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
@@ -8,6 +8,7 @@ import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPU
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
 import { countOf, formatPlace } from "../terminal/table.ts";
+import { WaitProgress } from "../wait-progress.ts";
 
 /**
  * How long the awaited condition must stay true. A change in the add-on directory takes about this long to appear in the
@@ -18,6 +19,8 @@ const STEADY_MS = 2_000;
 const COMPARE_AGAIN_MS = 5_000;
 /** The shortest timeout. It leaves time to read the status, so that `--timeout 0` checks once, as with `kubectl wait`. */
 const MIN_TIMEOUT_MS = 1_000;
+/** How long to wait after a temporary failure of the API server. */
+const RETRY_MS = 1_000;
 
 /** Waits until add-ons are in sync or ready, for scripts. */
 export const waitCommand: Command = {
@@ -69,14 +72,8 @@ export const waitCommand: Command = {
     const timeoutMs = durationMs("--timeout", options.get("timeout") ?? "5m");
     const stableMs = durationMs("--stable", options.get("stable") ?? "0");
     const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
-    await wait.delivered.lack(undefined);
-    // Read the expected manifests once before waiting. If the user lacks permission to read their ConfigMaps, the command
-    // then fails now instead of after the wait.
-    await wait.delivered.lack(await warnIfNoDaemon(invocation));
-    const end = withTimeout(io.signal, Math.max(timeoutMs, MIN_TIMEOUT_MS));
-    while (!end.aborted) {
-      const report = await wait.attempt(end);
-      if (report === undefined) continue;
+    const report = await wait.within(timeoutMs);
+    if (report !== undefined) {
       const { printReport } = await import("../print/report.ts");
       const { printStatus } = await import("../print/status.ts");
       printReport(host, options, { report, print: printStatus });
@@ -84,7 +81,10 @@ export const waitCommand: Command = {
       return EXIT.ok;
     }
     if (io.signal.aborted) return EXIT.transient;
-    const lacking = await wait.describeTimeout();
+    const lacking = await wait.describeTimeout().catch((error: unknown) => {
+      if (!isOutage(error)) throw error;
+      return error.message;
+    });
     const message = `not ${wait.isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
     throw new KeelsonError("Timeout", message);
   },
@@ -97,17 +97,59 @@ class Wait {
   /** One message for each workload that counts as ready only because its unready Pods are all on unreachable nodes. */
   lostNodes: readonly string[] = [];
   readonly #invocation: BackedInvocation;
+  readonly #progress: WaitProgress;
   readonly #steadyMs: number;
   readonly #digest: string | undefined;
   #last: StatusReport | undefined;
   #stopped: string | undefined;
+  /** Why the API server could not be read, if no status has arrived since. */
+  #outage: string | undefined;
 
   constructor(invocation: BackedInvocation, steadyMs: number) {
     this.isReady = invocation.options.get("for") !== "converged";
     this.delivered = new Delivered(invocation);
     this.#invocation = invocation;
+    this.#progress = new WaitProgress(invocation.host);
     this.#steadyMs = steadyMs;
     this.#digest = parseWanted(invocation.options);
+  }
+
+  /** Resolves to the status once the condition is met, or to undefined after the timeout. Outlasts outages of the API server. */
+  async within(timeoutMs: number): Promise<StatusReport | undefined> {
+    const { signal } = this.#invocation.io;
+    const began = systemClock.monotonic();
+    let lostMs = 0;
+    try {
+      const isConnected = await this.#repeat(withTimeout(signal, timeoutMs), async () => {
+        lostMs = systemClock.monotonic() - began;
+        await this.delivered.lack(undefined);
+        // Read the expected manifests once before waiting. If the user lacks permission to read their ConfigMaps, the
+        // command then fails now instead of after the wait.
+        await this.delivered.lack(await warnIfNoDaemon(this.#invocation));
+        return true;
+      });
+      if (isConnected === undefined) return undefined;
+      const end = withTimeout(signal, Math.max(timeoutMs - lostMs, MIN_TIMEOUT_MS));
+      return await this.#repeat(end, () => this.#attempt(end));
+    } finally {
+      this.#progress.stop();
+    }
+  }
+
+  /** Runs `step` until it has a result or `end` fires, also after a temporary failure. */
+  async #repeat<T>(end: AbortSignal, step: () => Promise<T | undefined>): Promise<T | undefined> {
+    do {
+      try {
+        const result = await step();
+        if (result !== undefined) return result;
+      } catch (error) {
+        if (!isOutage(error)) throw error;
+        this.#outage = error.message;
+        this.#progress.show(error.message);
+        await systemClock.sleep(RETRY_MS, end).catch(() => {});
+      }
+    } while (!end.aborted);
+    return undefined;
   }
 
   /**
@@ -117,16 +159,16 @@ class Wait {
    *
    * Resolves to the status if both stages succeed, otherwise to undefined.
    */
-  async attempt(end: AbortSignal): Promise<StatusReport | undefined> {
+  async #attempt(end: AbortSignal): Promise<StatusReport | undefined> {
     const isMet = await this.#until(end, (report) => {
       const lacking = this.#lackOf(report);
-      this.#showWaiting(lacking ?? "steady?");
+      this.#progress.show(lacking ?? `the condition is met, and must last for ${this.#steadyMs / 1_000}s`);
       return lacking === undefined || rejectionOf(report, this.#digest) !== undefined;
     });
     if (!isMet) return undefined;
     if (rejectionOf(this.#last, this.#digest) !== undefined) return this.#confirmRejection();
     const [compared, lack] = [this.#versionOf(this.#last), await this.#readLack(this.#last)];
-    if (lack !== undefined) this.#showWaiting(lack);
+    if (lack !== undefined) this.#progress.show(lack);
     const { signal } = this.#invocation.io;
     const hasChanged = await this.#until(
       lack === undefined ? withTimeout(signal, this.#steadyMs) : withTimeout(end, COMPARE_AGAIN_MS),
@@ -142,6 +184,7 @@ class Wait {
   async describeTimeout(): Promise<string> {
     const { operations, settings, io, options } = this.#invocation;
     const addon = options.get("addon");
+    if (this.#outage !== undefined) return this.#outage;
     if (this.#last === undefined)
       return `no daemon has written a status${addon === undefined ? "" : ` for the add-on ${addon}`}`;
     const last = await operations.explainStatus(settings, this.#last, io);
@@ -196,14 +239,10 @@ class Wait {
     return JSON.stringify([this.delivered.versionOf(report), unready]);
   }
 
-  #showWaiting(reason: string): void {
-    this.#invocation.io.progress(`waiting: ${escapeControls(reason)}`);
-  }
-
   async #until(signal: AbortSignal, isEnough: (report: StatusReport | undefined) => boolean): Promise<boolean> {
     const { operations, settings, io, options } = this.#invocation;
     const onStatus = (report: StatusReport | undefined): boolean => {
-      this.#last = report;
+      [this.#last, this.#outage] = [report, undefined];
       return isEnough(report);
     };
     try {
@@ -213,6 +252,10 @@ class Wait {
       throw error;
     }
   }
+}
+
+function isOutage(error: unknown): error is KeelsonError {
+  return isKeelsonError(error) && !isAborted(error) && error.disposition === "transient";
 }
 
 /**

@@ -2,6 +2,7 @@
 import { isProtecting } from "../../manifest/index.ts";
 import { holdsData } from "../../object/index.ts";
 import type { DesiredObject } from "../desired.ts";
+import { isMarkedToStay } from "../live/record.ts";
 import type { SetIdentity } from "../set.ts";
 import type { ApplyStep } from "../step.ts";
 
@@ -30,7 +31,7 @@ function losesProtection(
 ): boolean {
   return (
     isRestored === true &&
-    (live.isPruneDisabled || live.mistypedMark !== undefined) &&
+    isMarkedToStay(live) &&
     !isProtecting(manifest) &&
     (isOnlyRestored === true || holdsData(ref) || ref.kind === "Secret")
   );

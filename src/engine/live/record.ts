@@ -1,4 +1,12 @@
-import type { Digest, DriftedField, EmptyLeaves, ObjectRef, ResourceVersion, Uid } from "../../object/index.ts";
+import type {
+  ConfirmationMark,
+  Digest,
+  DriftedField,
+  EmptyLeaves,
+  ObjectRef,
+  ResourceVersion,
+  Uid,
+} from "../../object/index.ts";
 import type { PodCounts, ReadinessKind } from "../../readiness/index.ts";
 
 /** Another field manager that manages an object. */
@@ -45,8 +53,8 @@ export interface LiveRecord {
   /** Keelson applied the object, but managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
   /**
-   * The object is a webhook configuration or is autoscaled, so Keelson may leave its `failurePolicy` or `spec.replicas` to
-   * another manager. Only matters for objects of packages: see `withoutYieldedFields`.
+   * Keelson may leave a field of the object to another manager, such as `spec.replicas` to an autoscaler: see
+   * `yielded-fields.ts`.
    */
   readonly mayYield?: boolean;
   /**
@@ -83,6 +91,8 @@ export interface LiveRecord {
   /** Only a chart's hook has written the object. If the chart also declares it, applying it does not count as an adoption. */
   readonly isFromHook?: boolean;
   readonly isPruneDisabled: boolean;
+  /** Set if the object asks for a confirmation before it is pruned. */
+  readonly confirmationMark?: ConfirmationMark | undefined;
   /**
    * Describes a label or annotation that looks like a mistyped attempt to protect the object from pruning. Only set for
    * add-ons.
@@ -142,6 +152,11 @@ export interface Baseline {
 /** Whether a live record equals the result of our last apply. */
 export function equalsBaseline(record: LiveRecord, baseline: Baseline): boolean {
   return record.uid === baseline.uid && record.setHash === baseline.setHash && record.valueHash === baseline.valueHash;
+}
+
+/** Whether a label or annotation of the live object keeps it from being pruned without a confirmation. */
+export function isMarkedToStay({ isPruneDisabled, confirmationMark, mistypedMark }: LiveRecord): boolean {
+  return isPruneDisabled || confirmationMark !== undefined || mistypedMark !== undefined;
 }
 
 /** Makes a baseline from a record that is known to be in sync. */

@@ -89,18 +89,36 @@ export async function foreignContents(
       }
     }),
   );
-  const counts = new Map<string, number>();
-  for (const { resource } of foreignAmong(
-    found,
-    cluster,
-    new Set(namespace === undefined || refused.length > 0 ? [] : kinds.map(groupKindKey)),
-  )) {
-    counts.set(resource.kind, (counts.get(resource.kind) ?? 0) + 1);
-  }
-  const parts = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.sort()];
-  const reason = `it contains objects from outside this set: ${parts.join(", ")}`;
-  if (parts.length > 0) return { reason, isPassing, isConfirmable: true };
+  const listed = new Set(namespace === undefined || refused.length > 0 ? [] : kinds.map(groupKindKey));
+  const reason = describeContents(unprunedAmong(found, cluster, listed), refused, cluster);
+  if (reason !== "") return { reason, isPassing, isConfirmable: true };
   return unfinalized(found, isBeingRemoved);
+}
+
+/** Names the objects that the set has written, and counts those of others by kind. Empty if there are neither. */
+function describeContents(objects: readonly Found[], refused: readonly string[], { identity }: Cluster): string {
+  const own = objects.filter(({ object }) =>
+    object.metadata.managedFields?.some(
+      ({ manager }) => manager !== undefined && (manager === identity.manager || manager === identity.packageManager),
+    ),
+  );
+  // The objects that those own, such as the Pods of a Deployment, are not from outside either.
+  const uids = new Set(own.map(({ object }) => object.metadata.uid));
+  for (let size = 0; size !== uids.size; ) {
+    size = uids.size;
+    for (const { resource, object } of objects)
+      if (resource.kind !== ALWAYS_COUNTED && object.metadata.ownerReferences?.some(({ uid }) => uids.has(uid)))
+        uids.add(object.metadata.uid);
+  }
+  const counts = new Map<string, number>();
+  for (const { resource, object } of objects)
+    if (!uids.has(object.metadata.uid)) counts.set(resource.kind, (counts.get(resource.kind) ?? 0) + 1);
+  const others = [...[...counts].sort().map(([kind, count]) => `${count} ${kind}`), ...refused.toSorted()];
+  const names = describeSome(own.map(({ object }) => refKey(refOf(object))));
+  return [
+    ...(own.length === 0 ? [] : [`it contains objects of this set that are not deleted automatically: ${names}`]),
+    ...(others.length === 0 ? [] : [`it contains objects from outside this set: ${others.join(", ")}`]),
+  ].join("; ");
 }
 
 /**
@@ -144,10 +162,10 @@ function isNothing({ code }: KeelsonError): boolean {
 }
 
 /**
- * Selects the objects that no Keelson set created. `listed` contains the kinds that were listed completely. If an object's
+ * Selects the claims, and the objects that no Keelson set prunes. `listed` contains the kinds that were listed completely. If an object's
  * owner has such a kind but is missing from `found`, the owner has been deleted.
  */
-function foreignAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
+function unprunedAmong(found: readonly Found[], { identity }: Cluster, listed: ReadonlySet<string>): readonly Found[] {
   const byUid = new Map(found.map((each) => [each.object.metadata.uid, each]));
   const isOurs = ({ object }: Found, depth = 0): boolean => {
     const { managedFields = [], labels = {} } = object.metadata;

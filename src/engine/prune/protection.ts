@@ -1,7 +1,7 @@
 // Finds protections from pruning that are in the source, but have not reached the cluster.
 import { addonOf, isProtecting } from "../../manifest/index.ts";
 import type { DesiredObject, DesiredSet } from "../desired.ts";
-import type { LiveRecord } from "../live/record.ts";
+import { isMarkedToStay, type LiveRecord } from "../live/record.ts";
 import type { Objects } from "../objects.ts";
 
 /**
@@ -15,7 +15,7 @@ export function awaitingProtection(objects: Objects, before: ReadonlySet<string>
   const { delayed, policies } = objects.desired;
   const unprotected = ({ key }: DesiredObject): readonly LiveRecord[] => {
     const live = objects.get(key)?.live;
-    return live?.isProven && !live.isPruneDisabled && live.mistypedMark === undefined ? [live] : [];
+    return live?.isProven && !isMarkedToStay(live) ? [live] : [];
   };
   const stuck = [...objects.open].flatMap(({ desired, decision, failure }) =>
     desired !== undefined && (decision.kind === "paused" || failure !== undefined) ? desired : [],

@@ -112,7 +112,7 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
   {
     name: "holds-others",
     doc: [
-      "It is a Namespace or CRD that contains objects of others, a PersistentVolumeClaim, or custom resources with finalizers. Objects that Keelson's own objects own or owned do not count. The rule also matches if a check of the cluster fails.",
+      "It is a Namespace or CRD that contains objects of others, an `EnsureExists` object, a PersistentVolumeClaim, or custom resources with finalizers. Objects that Keelson's own objects own or owned do not count. The rule also matches if a check of the cluster fails.",
       "deleted when a later check finds nothing (held); it runs about every ten minutes",
     ],
     find: ({ live }, { obstacles }) => {

@@ -32,6 +32,15 @@ export const PERMISSION_RULES: readonly Rule[] = [
     },
   },
   {
+    name: "prune-confirm",
+    doc: [
+      "It has Flux's `kustomize.toolkit.fluxcd.io/prune: disabled`, or Argo CD's sync option `Prune` or `Delete` with the value `false` or `confirm`.",
+      "needs confirmation",
+    ],
+    find: ({ live: { confirmationMark: mark } }) =>
+      mark === undefined ? undefined : { effect: "confirm", message: `it is marked ${mark.key}: ${mark.value}` },
+  },
+  {
     name: "paused",
     doc: ["The object, its file or its add-on is paused.", "deleted when the pause ends"],
     find: ({ live, file, addon, policy }, { pausedUntil, policies }) => {

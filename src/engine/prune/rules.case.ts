@@ -181,6 +181,13 @@ export const rows: readonly Row[] = [
     live: { mistypedMark: "Disabled" },
   },
   {
+    row: "it asks for a confirmation",
+    filter: "prune-confirm",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { confirmationMark: { key: "argocd.argoproj.io/sync-options", value: "Prune=false" } },
+  },
+  {
     row: "it holds what is not ours",
     filter: "holds-others",
     verdict: "keep",

@@ -5,7 +5,7 @@ import { markPart, newPositions, type Positions } from "./positions.ts";
 import { keyText, type Resolved, resolvePlain, resolveTagged } from "./resolve.ts";
 import { CONTENT_BEHIND, Scanner } from "./scanner.ts";
 import { TOKEN, type TokenKind, type TokenList } from "./tokens.ts";
-import { YamlError } from "./yaml-fault.ts";
+import { RepeatedKeyError, YamlError } from "./yaml-fault.ts";
 
 /** One document's value; undefined if the document is empty or has only comments. */
 export interface Composed {
@@ -352,7 +352,7 @@ class Composer {
       return;
     }
     if (!mapping.set(key, this.#finite(value, index)) && !this.#lastKeyWins)
-      throw this.#fault(`the key "${key}" appears twice in this mapping`, index);
+      throw new RepeatedKeyError(`the key "${key}" appears twice in this mapping`, this.#tokens.offset(index));
     this.#mark(mapping.value, key, index);
   }
 

@@ -253,11 +253,24 @@ describe("documents", () => {
     ["a: 1\nimage: {{ .Values.image }}\n", 2],
     ["{{- if .x }}\na: 1\n{{- end }}\n", 1],
     ["a: 1\nb: @__NAME__\n", 2],
+    ["a:\n  b: 1\n{{ toYaml .x | indent 2 }}\n\n# c\n  c: 1\nd: 2\n", 3],
+    ['a:\n  {{- include "x" . | nindent 2 }}\n  # c\n  b: 1\n', 2],
+    ["a:\n  {{- range .x }}\n  - b\n  - c\n  {{- end }}\n", 2],
+    ["# {{ x }}\n{{ template }}\n# a\n# b\napiVersion: v1\n", 1],
   ])("takes %j for an unrendered template", (text, line) => {
     const [document] = readDocuments(text);
 
     expect(document).toMatchObject({ kind: "fault", code: "UnrenderedTemplate" });
     expect(document === undefined ? 0 : lineAt(document, document.start)).toBe(line);
+  });
+
+  it.each([
+    ["os: a\nformat: --name={{.Name}}\nos: a\n", 'the key "os" appears twice', 3],
+    ["a: __NAME__\r\na: '{{ x }}'\r\n", 'the key "a" appears twice', 2],
+    ["a: '{{ x }}'\nb: 1\nc: *none\nd: '{{ y }}'\n", "names no anchor", 3],
+  ])("does not blame a valid value of %j for its error", (text, message, line) => {
+    expect(read(text).faults).toEqual([{ message: expect.stringContaining(message), line }]);
+    expect([...readDocuments(text)]).toMatchObject([{ code: "InvalidYaml" }]);
   });
 
   it("reads a long key only up to 1024 characters, counted as characters", () => {

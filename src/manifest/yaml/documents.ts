@@ -5,8 +5,8 @@ import { countLines, type Document, type InvalidDocument, type ValueDocument } f
 import { readJson, skipJsonSpace } from "./json-reader.ts";
 import { describeMergeConflict, type MergeConflict, mergeConflictsIn } from "./merge-conflicts.ts";
 import { newPositions, type Positions } from "./positions.ts";
-import { findTemplateMark } from "./template-mark.ts";
-import { YamlError } from "./yaml-fault.ts";
+import { findTemplateMark, hasTemplateMarkAt } from "./template-mark.ts";
+import { RepeatedKeyError, YamlError } from "./yaml-fault.ts";
 
 /** Matches the control characters that YAML forbids. Lone surrogates need no check, because decoding rejects them. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to find them.
@@ -164,7 +164,8 @@ function codeName(character: string): string {
 }
 
 function invalidDocument(fault: YamlError, text: string, firstLine: number): InvalidDocument {
-  const mark = fault.code === "InvalidYaml" ? findTemplateMark(text) : undefined;
+  const isSyntax = fault.code === "InvalidYaml" && !(fault instanceof RepeatedKeyError);
+  const mark = isSyntax && hasTemplateMarkAt(text, fault.offset) ? findTemplateMark(text) : undefined;
   if (mark === undefined) {
     return { kind: "fault", code: fault.code, message: fault.message, text, firstLine, start: fault.offset };
   }

@@ -14,6 +14,17 @@ export function findTemplateMark(text: string): TemplateMark | undefined {
 }
 
 /**
+ * Whether a placeholder may have caused the syntax error at `offset`: there is one in that line or the one before. One
+ * elsewhere may well be part of a valid value.
+ */
+export function hasTemplateMarkAt(text: string, offset: number): boolean {
+  const lineStart = (at: number): number => (at <= 0 ? 0 : text.lastIndexOf("\n", at - 1) + 1);
+  const start = lineStart(text.slice(0, lineStart(offset)).trimEnd().length);
+  const end = text.indexOf("\n", offset);
+  return findTemplateMark(text.slice(start, end < 0 ? undefined : end)) !== undefined;
+}
+
+/**
  * Finds the first `{{ … }}` that starts before `end`. Does not use a regular expression, which would rescan the line for
  * every unclosed `{{`.
  */

@@ -13,3 +13,6 @@ export class YamlError extends KeelsonError {
     this.offset = offset;
   }
 }
+
+/** A key occurs twice in one mapping. The text is otherwise valid up to there. */
+export class RepeatedKeyError extends YamlError {}

@@ -20,8 +20,8 @@ export interface ReleaseOptions {
 
 /**
  * Orphans an object with one JSON patch, guarded by resourceVersion. It removes `classLabels`, Keelson's annotations and
- * our managedFields entries. Unless `keepsDeclared` is set, it also removes the labels and annotations that only we own.
- * All other values stay. Undefined if there is nothing to remove.
+ * our managedFields entries. It also removes the labels and annotations that only we own, unless `keepsDeclared` is set or
+ * the object is adopted: it may have had them before. All other values stay. Undefined if there is nothing to remove.
  */
 export function releasePatch(
   live: KubeObject,
@@ -35,9 +35,11 @@ export function releasePatch(
   const isOwnLabel = (name: string): boolean => classLabels.includes(name);
   const isOwnAnnotation = (name: string): boolean =>
     keepsDeclared ? name === APPLIED_ANNOTATION || name === ADOPTED_ANNOTATION : name.startsWith(KEELSON_PREFIX);
+  const isAdopted = live.metadata.annotations?.[ADOPTED_ANNOTATION] === "true";
+  const common = { owners, isShared, keepsDeclared: keepsDeclared || isAdopted };
   const operations = [
-    ...removals(live, { map: "labels", owners, isMark: isOwnLabel, isShared, keepsDeclared }),
-    ...removals(live, { map: "annotations", owners, isMark: isOwnAnnotation, isShared, keepsDeclared }),
+    ...removals(live, { map: "labels", isMark: isOwnLabel, ...common }),
+    ...removals(live, { map: "annotations", isMark: isOwnAnnotation, ...common }),
   ];
   // Remove our entries. If we were the only manager, this writes `[]`, which resets managedFields as intended.
   if (owners.ours.length > 0) {

@@ -8,8 +8,8 @@ const KIND = /^kind:[ \t]*["']?(\w+)/m;
 /** The value of `metadata`: the rest of its line, and the following lines that are indented, comments or template actions. */
 const METADATA = /^metadata:.*(?:\n(?:[ \t#{].*)?$)*/m;
 const NAME = /(?:^|[{,])[ \t]*name:[ \t]*["']?([\w.:-]+)["']?[ \t]*(?:$|[,}#])/gm;
-/** A label or annotation with a prefix, whose value is one literal word. */
-const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+)["']?[ \t]*(?=$|[,{}])/gm;
+/** A label or annotation with a prefix, whose value is one literal word, or a list of options such as `A=b,C=d`. */
+const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+(?:=\w+(?:, ?\w+=\w+)*)?)["']?[ \t]*(?=$|[,{}])/gm;
 const COMMENT = /(?:^|[ \t])#.*/gm;
 
 /** Maps each document of a file to the keys that protect it. A document is `KIND NAME`, or only `KIND` if a template builds its name. */

@@ -3,6 +3,7 @@ import type { KubeObject } from "../../../object/index.ts";
 import { MACHINE_CONFIG_POOLS, MACHINE_CONFIGS, NODES, REQUEST_ANNOTATION } from "../api/index.ts";
 import { Cluster } from "./cluster.case.ts";
 import { pausePoolOf, resumePools } from "./machine-config-pools.ts";
+import { CORDON, raiseFlag } from "./shared-flag.ts";
 
 const POOL = { namespace: "", name: "worker" };
 const NODE = "m1";
@@ -93,6 +94,29 @@ describe("the pause of a node's MachineConfigPool", () => {
 
     expect(await pausePoolOf(node, cluster.term)).toBe(false);
     expect(await poolNow()).toEqual([undefined, false]);
+  });
+
+  it("starts no drain while a pool that an administrator has unpaused is updated", async () => {
+    const node = await begin();
+    await pausePoolOf(node, cluster.term);
+    const edit = (body: object) =>
+      cluster.client.patch(
+        MACHINE_CONFIG_POOLS,
+        POOL,
+        { type: "merge", body: JSON.stringify(body) },
+        { fieldManager: "oc" },
+      );
+    const configuration = { name: "rendered-next" };
+
+    await edit({ spec: { configuration } });
+    expect(await pausePoolOf(node, cluster.term)).toBe(true);
+    await edit({ spec: { paused: false } });
+    expect(await pausePoolOf(node, cluster.term)).toBe(false);
+    expect(await pausePoolOf(await raiseFlag(node, CORDON, cluster.term), cluster.term)).toBe(true);
+    expect(await poolNow()).toEqual(["Paused", false]);
+    await edit({ status: { configuration } });
+    expect(await pausePoolOf(node, cluster.term)).toBe(true);
+    expect(await poolNow()).toEqual(["Paused", true]);
   });
 
   it("leaves an administrator's pause, and lifts the previous operator's", async () => {

@@ -12,7 +12,7 @@ import {
   textOf,
 } from "../api/index.ts";
 import { annotate, writerOf } from "./annotate.ts";
-import { lowerFlag, PAUSE, raiseFlag } from "./shared-flag.ts";
+import { CORDON, isRaised, lowerFlag, PAUSE, raiseFlag } from "./shared-flag.ts";
 
 const DESIRED_CONFIG_ANNOTATION = "machineconfiguration.openshift.io/desiredConfig";
 const PAUSED = "Paused";
@@ -26,15 +26,17 @@ const PAUSED = "Paused";
  */
 export async function pausePoolOf(node: KubeObject, term: Term): Promise<boolean> {
   const pool = await poolOfNode(node, term);
-  if (pool.metadata.annotations?.[REQUEST_ANNOTATION] === PAUSED) {
-    // Pause the pool again, in case an administrator has unpaused it meanwhile.
+  const isMarked = pool.metadata.annotations?.[REQUEST_ANNOTATION] === PAUSED;
+  if (isMarked && fieldOf(pool.spec, PAUSE.field) === true) {
     if (isSettled(pool)) await raiseFlag(pool, PAUSE, term);
     return true;
   }
-  if (!isSettled(pool)) return false;
+  // If the pool is marked, an administrator has unpaused it. A drain that has begun goes on, because the pool's update
+  // counts the cordoned node as unavailable, and may wait for it.
+  if (!isSettled(pool) || (isMarked && configOf(pool.spec) === "")) return isMarked && isRaised(node, CORDON);
   // Annotate the pool before pausing it, because Keelson unpauses only annotated pools. In the opposite order, a crash
   // between the two writes would leave the pool paused forever.
-  await mark(pool, PAUSED, term);
+  if (!isMarked) await mark(pool, PAUSED, term);
   const paused = await raiseFlag(pool, PAUSE, term);
   if (isSettled(paused)) return true;
   await resume(paused, term);
@@ -77,8 +79,11 @@ async function mark(pool: KubeObject, value: string, term: Term): Promise<void> 
 
 /** Whether all nodes of the pool have their desired configuration. */
 function isSettled({ spec, status }: KubeObject): boolean {
-  const [desired, current] = [spec, status].map((each) => textOf(fieldOf(each, "configuration"), "name"));
-  return desired === current;
+  return configOf(spec) === configOf(status);
+}
+
+function configOf(specOrStatus: unknown): string {
+  return textOf(fieldOf(specOrStatus, "configuration"), "name");
 }
 
 async function poolOfNode({ metadata }: KubeObject, { client, signal }: Term): Promise<KubeObject> {

@@ -190,3 +190,48 @@ describe("SriovNetworkNodePolicy", () => {
     });
   });
 });
+
+describe("the rules after 1.6", () => {
+  const net = (more: JsonObject = {}): JsonObject => ({ nicSelector: { netFilter: "net:1", ...more } });
+  const policy = (spec: JsonObject) => object("SriovNetworkNodePolicy", "a", policySpec(spec));
+
+  it.each<[string, JsonObject]>([
+    ["vendor", net({ vendor: "8086" })],
+    ["deviceID", net({ deviceID: "158b" })],
+    ["pfNames", net({ pfNames: ["ens1f0"] })],
+    ["rootDevices", net({ rootDevices: ["0000:86:00.0"] })],
+    ["eSwitchMode", { ...net(), eSwitchMode: "legacy" }],
+    ["linkType", { ...net(), linkType: "IB" }],
+    ['"vf_"', { resourceName: "vf_" }],
+    ['"_vf"', { resourceName: "_vf" }],
+  ])("reject a new policy for %s, and allow a stored one to be edited and deleted", async (says, spec) => {
+    const [asked, isPost16] = [policy(spec), true];
+    const denied = { kind: "denied", reason: expect.stringContaining(says) };
+
+    expect(await review(asked, { isPost16 }, "CREATE")).toMatchObject(denied);
+    expect(await review(asked, { isPost16, oldObject: policy(net()) })).toMatchObject(denied);
+    expect(await review(asked, { isPost16, oldObject: policy({ ...spec, numVfs: 2 }) })).toEqual({
+      kind: "allowed",
+      warnings: [expect.stringContaining(says)],
+    });
+    expect((await review(asked, { isPost16 }, "DELETE")).kind).toBe("allowed");
+    expect((await review(asked, {}, "CREATE")).kind).toBe("allowed");
+  });
+
+  it("reject a bridge that is added to a stored policy with netFilter", async () => {
+    const stored = { ...net(), eSwitchMode: "switchdev" };
+
+    const verdict = await review(policy({ ...stored, bridge: { ovs: {} } }), {
+      isPost16: true,
+      oldObject: policy(stored),
+    });
+
+    expect(verdict).toMatchObject({ reason: "nicSelector.netFilter cannot be combined with bridge" });
+  });
+
+  it("allow netFilter with linkType ETH, and underscores within a name", async () => {
+    const asked = policy({ ...net(), linkType: "ETH", resourceName: "a_b" });
+
+    expect((await review(asked, { isPost16: true }, "CREATE")).kind).toBe("allowed");
+  });
+});

@@ -8,6 +8,8 @@ export interface AdmissionRequest {
   readonly operation: string;
   /** The new object, or the existing one for a DELETE. */
   readonly object: KubeObject;
+  /** For an UPDATE: the stored object. */
+  readonly oldObject?: KubeObject | undefined;
 }
 
 /** One operation of the JSON patch in a response. */
@@ -55,7 +57,9 @@ async function judge(request: JsonObject, uid: string, review: Reviewer): Promis
     };
   }
   try {
-    return await review({ uid, kind, operation, object: object as KubeObject });
+    const isStored = operation === "UPDATE" && isJsonObject(fieldOf(request.oldObject, "metadata"));
+    const oldObject = isStored ? (request.oldObject as KubeObject) : undefined;
+    return await review({ uid, kind, operation, object: object as KubeObject, oldObject });
   } catch (error) {
     return { kind: "denied", reason: messageOf(error) };
   }

@@ -33,6 +33,8 @@ export interface Scene {
   readonly interfaces?: readonly JsonObject[];
   readonly providerID?: string;
   readonly isDevMode?: boolean;
+  readonly isPost16?: boolean;
+  readonly oldObject?: KubeObject;
 }
 
 export const object = (kind: string, name: string, spec: JsonObject, more: JsonObject = {}): KubeObject => ({
@@ -51,12 +53,14 @@ function context({
   interfaces = [INTEL, MELLANOX],
   providerID = "",
   isDevMode = false,
+  isPost16 = false,
 }: Scene) {
   const node = { ...object("Node", "n1", { providerID }), metadata: { name: "n1", labels: { role: "worker" } } };
   return {
     namespace: "sriov",
     readNics: async () => NICS,
     isDevMode,
+    isPost16,
     cluster: {
       config: async () => (stored === undefined ? undefined : object("SriovOperatorConfig", "default", stored)),
       policies: async () => policies.map((spec, index) => object("SriovNetworkNodePolicy", `p${index}`, spec)),
@@ -80,5 +84,10 @@ export async function review(
   path = "/validating-custom-resource",
 ): Promise<AdmissionVerdict> {
   const reviewer = reviewers(context(scene))[path];
-  return reviewer?.({ uid: "1", kind: asked.kind, operation, object: asked }) ?? { kind: "undecodable", message: path };
+  return (
+    reviewer?.({ uid: "1", kind: asked.kind, operation, object: asked, oldObject: scene.oldObject }) ?? {
+      kind: "undecodable",
+      message: path,
+    }
+  );
 }

@@ -4,6 +4,7 @@ import { reviewConfig } from "./config.ts";
 import { errorOnNodes } from "./nodes.ts";
 import { errorOfPolicy, mutatePolicy, type PolicyRules } from "./policy.ts";
 import { reviewPool } from "./pool.ts";
+import { post16Errors } from "./post-16.ts";
 import { type AdmissionRequest, type AdmissionVerdict, ALLOWED, type Reviewer } from "./review.ts";
 
 /** The dependencies that all admission request handlers share. */
@@ -13,6 +14,8 @@ export interface AdmissionContext extends Omit<PolicyRules, "nics"> {
   /** The operator's namespace. */
   readonly namespace: string;
   readonly cluster: AdmissionCluster;
+  /** Whether the rules of upstream versions after 1.6 apply too. Default: false. */
+  readonly isPost16?: boolean;
 }
 
 /** Maps each URL path that the webhook configurations call to its request handler. */
@@ -61,6 +64,13 @@ async function reviewPolicy(request: AdmissionRequest, context: AdmissionContext
       ? []
       : [`it is created in namespace ${policy.namespace}, and has an effect in ${namespace} only`];
   const rules = { nics: await context.readNics(), isDevMode: context.isDevMode };
-  const reason = errorOfPolicy(policy, rules) ?? (await errorOnNodes(policy, rules, cluster));
+  // A policy that was stored before the later rules applied stays editable: only a new violation is rejected.
+  const later = context.isPost16 === true ? post16Errors(policy) : [];
+  const stored = request.oldObject === undefined ? [] : post16Errors(parsePolicy(request.oldObject));
+  warnings.push(...later.filter((each) => stored.includes(each)).map((each) => `in a new policy, ${each}`));
+  const reason =
+    later.find((each) => !stored.includes(each)) ??
+    errorOfPolicy(policy, rules) ??
+    (await errorOnNodes(policy, rules, cluster));
   return reason === undefined ? { kind: "allowed", warnings } : { kind: "denied", reason, warnings };
 }

@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
-import { type Environment, parseTlsSettings, type TlsSettings } from "../api/index.ts";
+import { type Environment, parseTlsSettings, readEnvironment, type TlsSettings } from "../api/index.ts";
 import { admissionCluster, supportedNicsReader } from "./cluster.ts";
 import { reviewers } from "./reviewers.ts";
 import { type AdmissionServerOptions, serveAdmission } from "./server.ts";
@@ -10,7 +10,7 @@ export interface WebhookOptions extends Omit<AdmissionServerOptions, "reviewers"
   /** The values of the `--tls-*` flags. */
   readonly tls?: Readonly<Record<keyof TlsSettings, string>> | undefined;
   readonly client: KubeClient;
-  /** The environment variables. Only NAMESPACE and DEV_MODE are used. */
+  /** The environment variables. Only NAMESPACE, DEV_MODE and SRIOV_COMPATIBILITY are used. */
   readonly environment: Environment;
 }
 
@@ -32,5 +32,6 @@ export async function runAdmissionWebhook(options: WebhookOptions, signal: Abort
   const readNics = await supportedNicsReader(client, namespace);
   const isDevMode = environment.DEV_MODE === "TRUE";
   const cluster = admissionCluster(client, namespace);
-  await serveAdmission({ ...options, tls, reviewers: reviewers({ namespace, cluster, readNics, isDevMode }) }, signal);
+  const context = { namespace, cluster, readNics, isDevMode, isPost16: readEnvironment(environment).isPost16 };
+  await serveAdmission({ ...options, tls, reviewers: reviewers(context) }, signal);
 }
