@@ -11,6 +11,7 @@ import type { FieldPath, KubeObject, ManagedFieldsEntry } from "../object/index.
 import { entryOf, equalJson, fieldOf, isJsonObject, type JsonObject, ownsField } from "../object/index.ts";
 
 const REPLICAS: FieldPath = ["spec", "replicas"];
+const SELECTOR: FieldPath = ["spec", "selector"];
 const ROLLOUT_HASH = "rollouts-pod-template-hash";
 
 /** Whether Keelson might leave a field of this object to another manager. Works with only the metadata of `live`. */
@@ -40,9 +41,18 @@ export function withRolloutHash(tree: KubeObject, live: KubeObject, manager: str
   if (tree.kind !== "Service" || hash === undefined || !isJsonObject(spec) || !isJsonObject(spec.selector)) return tree;
   if (rolloutHashOf(tree) !== undefined) return tree;
   const selector = { ...spec.selector, [ROLLOUT_HASH]: hash };
-  const isOurs = ownsField(entryOf(live, manager, "Apply"), ["spec", "selector"]);
+  const isOurs = ownsField(entryOf(live, manager, "Apply"), SELECTOR);
   const isLeft = !isOurs && equalJson(selector, fieldOf(live.spec, "selector"));
   return { ...tree, spec: isLeft ? without(spec, "selector") : { ...spec, selector } };
+}
+
+/** Whether a selector that was left to Argo Rollouts has got another edit. The fields that we own do not show that. */
+export function reclaimsSelector(
+  live: KubeObject,
+  expected: () => KubeObject,
+  ours: ManagedFieldsEntry | undefined,
+): boolean {
+  return rolloutHashOf(live) !== undefined && !ownsField(ours, SELECTOR) && rolloutHashOf(expected()) !== undefined;
 }
 
 /**

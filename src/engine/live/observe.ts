@@ -36,7 +36,7 @@ import { driftPatch } from "../drift-patch.ts";
 import { isMissingHelmMark } from "../helm-marks.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
-import { mayYield, yieldsFields } from "../yielded-fields.ts";
+import { mayYield, reclaimsSelector, yieldsFields } from "../yielded-fields.ts";
 import { expiryOf, hasEnded } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 import { serviceAddresses } from "./service-addresses.ts";
@@ -85,7 +85,8 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   // Keelson leaves ("yields") some fields to other managers, such as `spec.replicas` to an autoscaler. `hasEnded` is true if
   // Keelson must take such a field back, for example because a user has since set the replicas. That needs an apply, even
   // though the fields that Keelson owns are unchanged.
-  const hasEnded = yieldsFields(desired, baseline) && record.mayYield !== true;
+  const hasEnded =
+    yieldsFields(desired, baseline) && (record.mayYield !== true || reclaimsSelector(object, expected, entry));
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
     const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
     const isVerified = compared.fingerprint !== undefined && compared.fingerprint === baseline.fingerprint;
