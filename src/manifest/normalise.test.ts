@@ -51,6 +51,13 @@ describe("a server-set field", () => {
     expect(result(input)).toEqual(object("CustomResourceDefinition"));
     expect(messages(input)).toEqual([]);
   });
+
+  it("is stripped silently if it is the resourceVersion that kubeadm prints", () => {
+    const withVersion = (resourceVersion: string) => object("Service", { metadata: { name: "x", resourceVersion } });
+
+    expect(result(withVersion("0"))).toEqual(object("Service"));
+    expect([messages(withVersion("0")), messages(withVersion("10"))]).toMatchObject([[], [expect.any(String)]]);
+  });
 });
 
 describe("null", () => {

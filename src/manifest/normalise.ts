@@ -39,7 +39,8 @@ export interface Normalised {
  * - Server-set fields are stripped: status, managedFields, resourceVersion, uid, creationTimestamp, generation,
  *   selfLink, deletionTimestamp, kubectl's last-applied annotation, and `keelson.dev/applied`. These fields suggest
  *   that the YAML was exported from a cluster, so one warning is reported. The empty fields that kubectl and
- *   controller-gen write (`status: {}`, `creationTimestamp: null`) cause no warning.
+ *   controller-gen write (`status: {}`, `creationTimestamp: null`) cause no warning, nor does kubeadm's
+ *   `resourceVersion: "0"`, which no stored object has.
  * - null fields are dropped, because a server-side apply would take ownership of them. In a custom resource, nulls
  *   outside `metadata` are kept, because null can be a value there.
  * - Placeholders for values that a controller fills in are dropped ({@link withoutPlaceholders}).
@@ -100,7 +101,7 @@ function stripServerFields(object: JsonObject, findings: Finding[]): JsonObject 
   if (fields.length === 0 && server.length === 0 && object.status === undefined) return object;
   const stripped = [
     ...(hasContent(object.status) ? ["status"] : []),
-    ...fields.filter((name) => hasContent(metadata[name])).map((name) => `metadata.${name}`),
+    ...fields.filter((name) => hasContent(metadata[name]) && metadata[name] !== "0").map((name) => `metadata.${name}`),
     ...server.map((name) => `the annotation ${name}`),
   ];
   if (stripped.length > 0) {
