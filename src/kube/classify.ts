@@ -37,6 +37,14 @@ export function classify(received: ApiStatus, asked: Asked, retryAfterMs?: numbe
 }
 
 /**
+ * Whether a message quotes a denial by RBAC, as opposed to another 403, such as one from a quota or a webhook. For stored
+ * messages, which have no error code.
+ */
+export function reportsRbacDenial(message: string): boolean {
+  return /forbidden: [Uu]ser ".*?" (?:cannot |.*is attempting to grant RBAC permissions)/.test(message);
+}
+
+/**
  * Masks the request's confidential values in a Status, because the API server and webhooks quote the values of an object
  * that they reject.
  */

@@ -203,6 +203,22 @@ describe("the status of 25 add-ons", () => {
   });
 });
 
+it.each([
+  ['secrets "a" is forbidden: User "keelson" cannot patch resource "secrets" in API group ""', true],
+  ['roles "a" is forbidden: user "keelson" (groups=["a"]) is attempting to grant RBAC permissions not held', true],
+  ['configmaps "a" is forbidden: exceeded quota: none', false],
+])("says how to grant permissions only after an RBAC denial: %s", (message, isSuggested) => {
+  const parts: Partial<StatusReport>[] = [
+    { problems: [{ file: "", line: 0, message }] },
+    { objects: [{ object: refOf("a"), state: "failed", message }] },
+    { addons: [addon("a", { state: "broken", stage: "failed", message })] },
+  ];
+
+  const texts = parts.map((part) => printStatus({ ...platform, ...part }, plain, { now }));
+
+  expect(texts.map((text) => /keelson kubeconfig .* keelson rbac/.test(text))).toEqual(parts.map(() => isSuggested));
+});
+
 it("adds up the files in the status of an earlier release", () => {
   const { addons: _, ...older } = platform;
   const files = [

@@ -34,6 +34,7 @@ import {
   overridePaths,
   ownMessage,
 } from "./status-causes.ts";
+import { permissionRows } from "./status-permissions.ts";
 import { type SharedCause, splitShared } from "./status-shared.ts";
 
 /** A status, with or without the state of its daemon. */
@@ -244,6 +245,7 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
     ["Objects:", `${converged} of ${desired} in sync, ${ready} ready`],
     ...unpruned("Left over:", ({ leftOver }) => leftOver === true),
     ...unpruned("Kept:", (item) => !canConfirm(item) && item.leftOver !== true),
+    ...permissionRows(report),
     ...clusterRows(report),
     ...(report.set === "" ? [] : [["Set:", report.set]]),
     ["Directory:", report.path],
