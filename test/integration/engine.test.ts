@@ -168,6 +168,20 @@ describeWithControlPlane(
       await eventually("it is recreated", async () => (await admin.get(pathOf(keep)))?.metadata.labels);
     });
 
+    it("names the client that replaced an object without its label, and the fields that it changed", async () => {
+      const ours = object("v1", "ConfigMap", "r-a", { data: { a: "ours", b: "ours" } });
+      const theirs = { ...ours, data: { b: "theirs" } };
+      const daemon = await startEngine(plane(), { set: "r" });
+      await daemon.declare(reconciled(ours));
+      await daemon.converged();
+
+      await plane().kubectl("replace", "--field-manager=kubeadm", "-f", "-", { input: JSON.stringify(theirs) });
+
+      const { remarks } = await eventually("it is reverted", () => daemon.changes[1]);
+      expect(remarks.join()).toMatch(/^drift: data\.b ours→theirs by kubeadm at \S+, data\.a removed$/);
+      expect(await dataOf("r-a")).toEqual({ a: "ours", b: "ours" });
+    });
+
     it("queues the prunes again once a watch by name has listed, because none runs during a list", async () => {
       const keep = ensured(configMap("n-keep"));
       const daemon = await startEngine(plane(), { set: "n" });

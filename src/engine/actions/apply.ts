@@ -27,6 +27,7 @@ import { rejectIfHeadless } from "./headless.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
 import { mayRecreate, recreate } from "./recreate.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
+import { driftOfReplaced } from "./replaced-object.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
 /** Maximum number of read-and-patch attempts on an object that keeps changing. */
@@ -96,6 +97,7 @@ export async function applyObject(
     orphaned: [],
   };
   if (step.kind === "apply") await prepareOwnership(attempt, step);
+  else if (step.reason.kind === "deleted") attempt.remarks.push(...(await driftOfReplaced(cluster, attempt, signal)));
   return finish(attempt, step, await applyWithRepairs(attempt));
 }
 
