@@ -275,6 +275,13 @@ export class SettingsTable {
     accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
     help: "address of probes, /metrics and the dashboard; TLS and RBAC apply unless it is loopback; a busy port is a warning",
   };
+  readonly httpRequireToken: Setting<boolean> = {
+    flag: "--http-require-token",
+    environment: ["KEELSON_HTTP_REQUIRE_TOKEN"],
+    commands: ["run", "rbac"],
+    ...SWITCH,
+    help: "require a token for /metrics and the dashboard's data on loopback too, as on other addresses",
+  };
   /** PEM certificate for HTTPS. Default: plain HTTP on loopback, and a self-signed certificate on other addresses. */
   readonly httpTlsCert: Setting<string | undefined> = {
     flag: "--http-tls-cert",

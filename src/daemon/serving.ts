@@ -26,7 +26,7 @@ export interface Served {
   readonly log: Logger;
   /**
    * The client that authenticates and authorizes HTTP requests, with TokenReviews and SubjectAccessReviews. If the server
-   * listens on a loopback address, only requests that carry a token are checked.
+   * listens on a loopback address without `--http-require-token`, only requests that carry a token are checked.
    */
   readonly client: KubeClient;
   readonly controllers: readonly RunnableController[];
@@ -42,7 +42,7 @@ export async function serve(settings: Settings, served: Served, signal: AbortSig
   const { log, client } = served;
   const { host, port } = httpAddress;
   const reviews = new ReviewAccess({ api: client, clock: systemClock, log });
-  const access = isLoopbackName(host) ? new LoopbackAccess(reviews) : reviews;
+  const access = isLoopbackName(host) && !settings.httpRequireToken ? new LoopbackAccess(reviews) : reviews;
   const certificate = certificateOf(settings, host);
   const server = new HttpServer({ host, port, routes: routesOf(served), log, certificate, access });
   await server.run(signal);

@@ -140,11 +140,36 @@ describe.skipIf(helm.kind === "missing")("the values of the add-on manager's cha
     ["--set-string=rbac.create=false", "rbac/create"],
     ["--set=replicas=two", "replicas"],
     ["--set=env.A=b", "env"],
+    ["--set=hostNetwork=true,apiServer.host=https://a.test", "apiServer/host"],
+    ["--set=hostNetwork=true,apiServer.host=a.test:6443", "apiServer/host"],
   ])("report %s", (value, key) => {
     expect(errorOf(value)).toMatch(new RegExp(`schema[^]*${key}`));
   });
 
   it.each([
+    ["--set=hostNetwork=true,podMonitor=true", "podMonitor cannot be used with hostNetwork"],
+    ["--set=apiServer.host=a.test", "apiServer.host needs hostNetwork"],
+  ])("reject %s, which would have no effect", (value, message) => {
+    expect(errorOf(value)).toContain(message);
+  });
+
+  it("let the host network's Pods run on any node if they name the API server", () => {
+    const values = "--set=hostNetwork=true,apiServer.host=fd00::1,apiServer.port=443,tolerations=null";
+
+    const text = template("charts/keelson", "ops", values);
+
+    const env = [
+      { name: "KUBERNETES_SERVICE_HOST", value: "fd00::1" },
+      { name: "KUBERNETES_SERVICE_PORT", value: "443" },
+    ];
+    expect(byIdentity(text).get("Deployment ops keelson")).toMatchObject({
+      spec: { template: { spec: { containers: [{ env }], tolerations: [{}, {}] } } },
+    });
+    expect(text).not.toContain("affinity");
+  });
+
+  it.each([
+    "--set=hostNetwork=true,apiServer=null",
     "--set=image.tag=2,leaderElect=false,args={--interval,5},env=,global.a=b,enabled=true",
     "--set=artifact=null,sops=null,nodeSelector=null,resources=null,podLabels=null,serviceAccount.annotations=null",
     "--set-string=replicas=1,resourceQuota=false,service=true",
@@ -260,6 +285,15 @@ describeWithControlPlane("deploy on an API server", (plane) => {
       await dryRun(text);
     },
   );
+
+  it.skipIf(helm.kind === "missing")("renders hostNetwork=true to the objects of host-network", async () => {
+    const text = template("charts/keelson", "keelson-system", "--set=hostNetwork=true");
+
+    const kustomized = byIdentity((await plane().kubectl("kustomize", deploy("host-network"))).stdout);
+    expect([...byIdentity(text)].sort()).toEqual([...kustomized].filter(([key]) => !/^Namespace/.test(key)).sort());
+    const { stderr } = await plane().kubectl("apply", "--server-side", "--dry-run=server", "-f", "-", { input: text });
+    expect(stderr).toContain("hostNetwork=true");
+  });
 
   it.skipIf(helm.kind === "missing")(
     `generates certificates without cert-manager, and passes their CAs on${helm.kind === "missing" ? ` (skipped: ${helm.why})` : ""}`,

@@ -10,6 +10,14 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 replicas: 2
+# -- Run on the host network, so that Keelson can install and repair the CNI, kube-proxy and DNS (docs/guides/installing.md).
+# Each replica then needs a node of its own. HTTP is served only on loopback, so there is no Service.
+hostNetwork: false
+# -- Used with hostNetwork: an address of the API server that works without kube-proxy, and is in its certificate.
+apiServer:
+  # -- If empty, the Pods run on control-plane nodes, and connect to their own node.
+  host: ""
+  port: 6443
 # -- Leader election. `lease` uses Keelson's own Lease. `true` elects the replica that has the same host name as the leading
 # kube-controller-manager; set HOSTNAME to the node's name in `env`. `false` disables the election (one replica only).
 leaderElect: lease

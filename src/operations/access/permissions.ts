@@ -52,7 +52,7 @@ export interface PermissionsInput {
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
   readonly election: "follow" | "lease" | "always";
-  /** Whether HTTP is served beyond loopback. Clients are then authenticated and authorized through the API server. */
+  /** Whether HTTP clients need a token, as they do beyond loopback. The API server then reviews their tokens. */
   readonly isExposed: boolean;
   /** The namespace that stores the revisions (copies of the applied objects). Undefined if none are kept. */
   readonly revisionNamespace: string | undefined;

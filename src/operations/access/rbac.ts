@@ -75,7 +75,7 @@ async function report(
     hasOverrides: settings.overrides.length > 0 || snapshot.environments !== undefined,
     hasEnvironment: (settings.environment ?? snapshot.environments) !== undefined,
     election: settings.leaderElect,
-    isExposed: isExposed(settings.httpAddress),
+    isExposed: settings.httpRequireToken || isExposed(settings.httpAddress),
     revisionNamespace: settings.revisions === 0 ? undefined : settings.revisionNamespace,
     hasNamespaces: options.hasNamespaces,
     discovery: finder,

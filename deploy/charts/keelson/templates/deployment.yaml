@@ -1,7 +1,12 @@
 {{- /* After `helm upgrade --reuse-values`, values that are newer than the release are missing. */ -}}
 {{- $artifact := .Values.artifact | default dict -}}
 {{- $sops := .Values.sops | default dict -}}
+{{- $apiServer := .Values.apiServer | default dict -}}
+{{- $needsAddress := and .Values.hostNetwork (not .Values.kubeconfigSecret) -}}
+{{- $probe := "scheme: HTTPS" -}}
+{{- if .Values.hostNetwork }}{{ $probe = "host: 127.0.0.1" }}{{ end -}}
 {{- include "keelson.checkDelivery" . -}}
+{{- include "keelson.checkHostNetwork" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -11,6 +16,11 @@ metadata:
     {{- include "keelson.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
+  {{- if .Values.hostNetwork }}
+  # A new Pod cannot start while an old one has the node's port, and the only ready replica may be that old one.
+  strategy:
+    rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}
+  {{- end }}
   selector:
     matchLabels:
       app.kubernetes.io/name: {{ include "keelson.name" . }}
@@ -36,10 +46,28 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       priorityClassName: {{ .Values.priorityClassName }}
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: Default
+      {{- end }}
+      {{- if and $needsAddress (not $apiServer.host) }}
+      affinity:
+        nodeAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            nodeSelectorTerms:
+              - matchExpressions:
+                  - {key: node-role.kubernetes.io/control-plane, operator: Exists}
+      {{- end }}
       nodeSelector:
         {{- toYaml .Values.nodeSelector | nindent 8 }}
       tolerations:
+        {{- if .Values.hostNetwork }}
+        - {key: node.kubernetes.io/not-ready, operator: Exists}
+        - {key: node.kubernetes.io/network-unavailable, operator: Exists}
+        {{- end }}
+        {{- if or .Values.tolerations (not .Values.hostNetwork) }}
         {{- toYaml .Values.tolerations | nindent 8 }}
+        {{- end }}
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
@@ -88,7 +116,12 @@ spec:
             {{- if include "keelson.overrides" . }}
             - --overrides=/etc/keelson/overrides
             {{- end }}
+            {{- if .Values.hostNetwork }}
+            - --http-address=127.0.0.1:10270
+            - --http-require-token
+            {{- else }}
             - --http-address=:10270
+            {{- end }}
             {{- if .Values.kubeconfigSecret }}
             - --kubeconfig=/etc/keelson/cluster/kubeconfig
             {{- end }}
@@ -101,8 +134,17 @@ spec:
             {{- range .Values.args }}
             - {{ . | quote }}
             {{- end }}
-          {{- if or .Values.env $sops.ageKeySecret }}
+          {{- if or .Values.env $sops.ageKeySecret $needsAddress }}
           env:
+            {{- if $needsAddress }}
+            - name: KUBERNETES_SERVICE_HOST
+              {{- with $apiServer.host }}
+              value: {{ quote . }}
+              {{- else }}
+              valueFrom: {fieldRef: {fieldPath: status.hostIP}}
+              {{- end }}
+            - {name: KUBERNETES_SERVICE_PORT, value: {{ $apiServer.port | default 6443 | quote }}}
+            {{- end }}
             {{- if $sops.ageKeySecret }}
             - {name: SOPS_AGE_KEY_FILE, value: /etc/keelson/sops/keys.txt}
             {{- end }}
@@ -113,6 +155,10 @@ spec:
           ports:
             - name: http
               containerPort: 10270
+              {{- if .Values.hostNetwork }}
+              # Makes the scheduler put each replica on another node.
+              hostPort: 10270
+              {{- end }}
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
@@ -123,12 +169,12 @@ spec:
           # Lets `kubectl describe` show why the container failed to start.
           terminationMessagePolicy: FallbackToLogsOnError
           livenessProbe:
-            httpGet: {path: /livez, port: http, scheme: HTTPS}
+            httpGet: {path: /livez, port: http, {{ $probe }}}
             initialDelaySeconds: 10
             periodSeconds: 10
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: HTTPS}
+            httpGet: {path: /readyz, port: http, {{ $probe }}}
             periodSeconds: 2
           volumeMounts:
             - name: addons

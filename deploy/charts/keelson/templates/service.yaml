@@ -1,4 +1,4 @@
-{{- if .Values.service }}
+{{- if and .Values.service (not .Values.hostNetwork) }}
 apiVersion: v1
 kind: Service
 metadata:
