@@ -167,6 +167,7 @@ monitoring-tools-where-possible:
 .PHONY: test-node node-where-possible
 node-where-possible: build-program
 	@tools/node/build || [ $$? -eq 3 ]
+	@tools/node/build --kubeadm || [ $$? -eq 3 ]
 
 test-node: control-plane-where-possible node-where-possible test-programs ## Keelson and its add-ons as real Pods, on a kubelet of their own
 	@mkdir -p $(RESULTS)

@@ -10,8 +10,8 @@ const TOOLS = join(repositoryRoot, "tools/node");
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 /** Builds the node's programs and images once per machine. Returns the reason if this machine cannot run a node. */
-export function buildNode(): string | undefined {
-  const { status, stderr } = spawnSync(join(TOOLS, "build"), { encoding: "utf8" });
+export function buildNode(flags: readonly string[] = []): string | undefined {
+  const { status, stderr } = spawnSync(join(TOOLS, "build"), flags, { encoding: "utf8" });
   if (status === 0) return undefined;
   if (status === 3) return stderr.trim();
   throw new FixtureError(stderr);
@@ -72,9 +72,9 @@ export class Cluster {
   }
 }
 
-/** Starts a cluster with `nodes` nodes, named `node-1`, `node-2` and so on. Call {@link buildNode} first. */
-export async function startCluster(nodes: number): Promise<Cluster> {
-  const child = spawn(join(TOOLS, "start"), [String(nodes)], { stdio: ["pipe", "pipe", "pipe"] });
+/** Starts a cluster with `nodes` nodes, named `node-1`, `node-2` and so on. Call {@link buildNode} first, with the same flags. */
+export async function startCluster(nodes: number, flags: readonly string[] = []): Promise<Cluster> {
+  const child = spawn(join(TOOLS, "start"), [...flags, String(nodes)], { stdio: ["pipe", "pipe", "pipe"] });
   const errors: string[] = [];
   child.stderr.on("data", (chunk: Buffer) => errors.push(chunk.toString()));
   for await (const line of createInterface({ input: child.stdout })) {
