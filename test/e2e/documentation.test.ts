@@ -27,8 +27,8 @@ const PAGES = [
   "examples/addons/README.md",
   "examples/sriov/README.md",
   ...readdirSync(join(repositoryRoot, "docs/guides"))
-    // Skip the SR-IOV guide here: sriov-guide.nightly.test.ts runs it on a real control plane.
-    .filter((name) => name.endsWith(".md") && name !== "sriov.md")
+    // Skip two guides here: sriov-guide.nightly.test.ts and test/node/kubeadm.nightly.test.ts run them on real clusters.
+    .filter((name) => name.endsWith(".md") && name !== "sriov.md" && name !== "kubeadm.md")
     .map((name) => `docs/guides/${name}`),
 ];
 

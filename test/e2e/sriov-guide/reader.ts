@@ -1,25 +1,18 @@
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from "node:fs";
+import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { onTestFinished } from "vitest";
 import { type ControlPlane, findBinaries, repositoryRoot } from "../../control-plane/index.ts";
 import type { Admin } from "../../integration/addon-fixture/index.ts";
+import { guideSections } from "../guide-sections.ts";
 
 export const NAMESPACE = "sriov-network-operator";
 export const DEPLOYMENTS: string = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`;
 
 /** The commands of the guide, by heading. */
-export const SECTIONS: ReadonlyMap<string, string> = new Map(
-  readFileSync(join(repositoryRoot, "docs/guides/sriov.md"), "utf8")
-    .split(/^#+ /m)
-    .filter((section) => section.includes("```sh"))
-    .map((section) => [
-      section.split("\n")[0] ?? "",
-      [...section.matchAll(/```sh\n(.*?)```/gs)].map(([, block]) => block).join(""),
-    ]),
-);
+export const SECTIONS: ReadonlyMap<string, string> = guideSections("sriov.md");
 
 /** Runs the guide's commands as an administrator would, and stands in for the missing kubelet. */
 export class Reader {
