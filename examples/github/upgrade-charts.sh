@@ -27,22 +27,41 @@ comment_plan() {
   gh pr comment "$branch" --body-file "$work/plan.md" && [ "$code" -le 1 ]
 }
 
+# Whether a branch has been merged as it is. After a squash merge or a rebase, the main branch does not have its commits.
+is_merged() {
+  local branch=$1 known=$2 files commit
+  if jq -e --arg tip "$(git rev-parse "$branch")" 'any(.state == "MERGED" and .headRefOid == $tip)' <<<"$known" >/dev/null; then return; fi
+  mapfile -d '' files < <(git diff -z --name-only --no-renames "$base...$branch")
+  for commit in $(git --literal-pathspecs rev-list "$branch..$base" -- "${files[@]}"); do
+    if git --literal-pathspecs diff --quiet "$commit" "$branch" -- "${files[@]}"; then return; fi
+  done
+  return 1
+}
+
 upgrade() {
-  local addon=$1 version=$2 branch=upgrade/$1 title="Upgrade $1 to $2" authors known failed=0
-  if git rev-parse --quiet --verify "origin/$branch" >/dev/null; then
+  local addon=$1 version=$2 branch=upgrade/$1 title="Upgrade $1 to $2" authors known file failed=0
+  known=$(gh pr list --head "$branch" --state all --json title,state,headRefOid)
+  if git rev-parse --quiet --verify "origin/$branch" >/dev/null && ! is_merged "origin/$branch" "$known"; then
     authors=$(git log --format=%ae "$base..origin/$branch" | sort -u)
     if [ -n "$authors" ] && [ "$authors" != "$(git log -1 --format=%ae --grep="^Upgrade $addon to " "origin/$branch")" ]; then
       echo "$branch has commits of other authors, and is left alone"
       return
     fi
   fi
-  known=$(gh pr list --head "$branch" --state all --json title,state)
   # Skip this version if its pull request is already open, or if a user has closed it without merging.
   if jq -e --arg title "$title" 'any(.title == $title and .state != "MERGED")' <<<"$known" >/dev/null; then return; fi
 
   git switch --quiet --force-create "$branch" "$base"
-  keelson add "$addon" --version "$version" --addon-path "$addons"
+  keelson add "$addon" --version "$version" --addon-path "$addons" -o json >"$work/added.json"
+  jq -r '"\(.name) \(.outcome) from \(.previousVersion) to \(.version)"' "$work/added.json"
   git add -- "$addons"
+  # Many .gitignore files have *.tgz. Without its archive, the package would fail in every cluster.
+  jq -r '.folder + "/" + .files[]' "$work/added.json" | while read -r file; do
+    if git check-ignore --quiet -- "$file"; then
+      echo "$file is ignored by Git, and is added all the same: make an exception for it in .gitignore" >&2
+      git add --force -- "$file"
+    fi
+  done
   git commit --quiet --message "$title" -- "$addons"
   git push --quiet --force-with-lease origin "$branch"
   if jq -e 'any(.state == "OPEN")' <<<"$known" >/dev/null; then

@@ -26,6 +26,7 @@ jobs:
       - name: Open the pull requests
         shell: bash
         env:
+          # GitHub starts no checks for a pull request of this token. To get them, use a GitHub App's token here and in checkout.
           GH_TOKEN: ${{ github.token }}
           ADDON_PATH: addons
           STAGING: ${{ secrets.STAGING_KUBECONFIG }}

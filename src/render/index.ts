@@ -11,8 +11,9 @@
 
 export { type ChartVersion, chartVersionOf, readChartArchive } from "../source/index.ts";
 export { type Expiry, firstExpiry } from "./certificates.ts";
+export { type ChartRepository, downloadIndex, type IndexEntry, pullFromIndex } from "./chart-repository.ts";
 export { differences, withAdditions, withGenerated } from "./compare.ts";
 export type { ChartContext } from "./helm.ts";
-export { type ChartReference, helmRepositories, packageChart, pullChart, updateRepository } from "./pull-chart.ts";
+export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
 export type { RenderSettings } from "./workspace.ts";

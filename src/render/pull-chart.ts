@@ -4,7 +4,7 @@ import * as v from "valibot";
 import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import { trustedRoots } from "../kube/index.ts";
 import { dockerConfigsFor, readChartArchive } from "../source/index.ts";
-import { runProgram } from "./child-process.ts";
+import { LIMITS, runProgram } from "./child-process.ts";
 import { commandOf, type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 /** The arguments that identify a chart for `helm pull`. */
@@ -15,6 +15,7 @@ export interface ChartReference {
 }
 
 const REPOSITORIES = v.pipe(v.string(), v.parseJson(), v.array(v.object({ name: v.string(), url: v.string() })));
+const DOWNLOAD_WITHIN_MS = 10 * 60_000;
 const LOOPBACK_REGISTRY = /^oci:\/\/(?:localhost|127\.0\.0\.1|\[::1\])(?::\d+)?\//;
 
 /**
@@ -26,9 +27,17 @@ export function pullChart(
   settings: RenderSettings,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
-  const { registryConfig } = settings;
-  const withLogin = { ...reference, config: registryConfig && resolve(registryConfig) };
-  return withWorkspace(settings, signal, (workspace) => pull(withLogin, workspace, usersHelm(workspace)));
+  return withWorkspace(settings, signal, (workspace) => pullForUser(reference, workspace, usersHelm(workspace)));
+}
+
+/** Runs `helm pull` with `--registry-config`, if that is set. */
+export function pullForUser(
+  reference: ChartReference,
+  workspace: Workspace,
+  helm: (args: readonly string[]) => Promise<string>,
+): Promise<Uint8Array> {
+  const { registryConfig } = workspace.settings;
+  return pull({ ...reference, config: registryConfig && resolve(registryConfig) }, workspace, helm);
 }
 
 /** The user's chart repositories: their URLs by name. */
@@ -44,9 +53,11 @@ export function helmRepositories(settings: RenderSettings, signal: AbortSignal):
   });
 }
 
-/** Runs `helm repo update` for one of the user's chart repositories, to refresh its index. */
-export async function updateRepository(name: string, settings: RenderSettings, signal: AbortSignal): Promise<void> {
-  await withWorkspace(settings, signal, (workspace) => usersHelm(workspace)(["repo", "update", "--", name]));
+/** The file in which `helm registry login` stores credentials. It may not exist. */
+export function helmRegistryConfig(settings: RenderSettings, signal: AbortSignal): Promise<string> {
+  return withWorkspace(settings, signal, async (workspace) =>
+    (await usersHelm(workspace)(["env", "HELM_REGISTRY_CONFIG"])).trim(),
+  );
 }
 
 /** Makes the archive of a chart folder with `helm package`, which applies `.helmignore` and checks the dependencies. */
@@ -61,7 +72,9 @@ export function packageChart(folder: string, settings: RenderSettings, signal: A
   });
 }
 
-function usersHelm({ settings, limits, signal }: Workspace): (args: readonly string[]) => Promise<string> {
+/** Runs Helm with the user's environment. It executes no template here, so the limits of a render do not apply. */
+export function usersHelm({ settings, signal }: Workspace): (args: readonly string[]) => Promise<string> {
+  const limits = { ...LIMITS, timeMs: DOWNLOAD_WITHIN_MS, residentBytes: Number.POSITIVE_INFINITY };
   const helm = { command: commandOf(settings, "helm"), cwd: resolve(), env: settings.environment, limits };
   return (args) => runProgram({ name: "helm", ...helm, args }, signal);
 }

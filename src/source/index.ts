@@ -39,6 +39,7 @@ export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
 export { isGitPath, parseGitReference } from "./git/reference.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
 export { chartFolder, isStrayFile } from "./packages/chart-folder.ts";
+export { withRegistry } from "./packages/chart-registry.ts";
 export { chartValues, mergeValues, withUnsetValues } from "./packages/chart-values.ts";
 export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/chart-version.ts";
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
@@ -55,7 +56,14 @@ export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt, readKustomization } from "./packages/kustomization-files.ts";
 export { namesObject, protectsObject } from "./packages/named-objects.ts";
-export { isSharedPath, kustomizationIn, manifestPaths, pathInPackage, unreadFiles } from "./packages/named-paths.ts";
+export {
+  isSharedPath,
+  kustomizationIn,
+  manifestPaths,
+  manifestsBelow,
+  pathInPackage,
+  unreadFiles,
+} from "./packages/named-paths.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";

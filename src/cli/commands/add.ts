@@ -11,7 +11,7 @@ export const addCommand: Command = {
   group: "keep",
   summary: "create or upgrade a package from release manifests or a chart",
   description:
-    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. With --environment the version and values go into that environment's override. It deletes no file that an environment names, and warns if the chart does not render. Needs no cluster.",
+    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. With --environment the version and values go into that environment's override, and a new package is disabled in the other environments. It deletes no file that an environment names, and warns if the chart does not render. Needs no cluster.",
   operands: [
     { name: "ADDON", help: "name of the package", required: true },
     {
@@ -50,7 +50,10 @@ export const addCommand: Command = {
       words: ["Reconcile", "EnsureExists"],
       help: "for objects without a mode label (default for a new package: Reconcile)",
     },
-    { name: "replace", help: "also replace a file that has no object in common with the new files" },
+    {
+      name: "replace",
+      help: "allow another chart, an older latest version, or new files without any object of an old one; with --environment and -f, remove all other values",
+    },
     OUTPUT_OPTION,
   ],
   examples: [
@@ -100,6 +103,28 @@ export const addCommand: Command = {
 /** Maximum number of files to list by name. Above this, only the count is printed. */
 const MAX_FILES = 5;
 
+function notesOf({
+  name,
+  deprecated,
+  disabledIn = [],
+  removedValues = [],
+  keptValues = [],
+}: AddReport): readonly string[][] {
+  const rows = [
+    deprecated === true && ["Note:", "the chart is deprecated: see its README for a successor"],
+    disabledIn.length > 0 && [
+      "Disabled in:",
+      `${disabledIn.join(", ")} (to start ${name} there, remove keelson.dev/override from its override)`,
+    ],
+    removedValues.length > 0 && ["Removed values:", removedValues.join(", ")],
+    keptValues.length > 0 && [
+      "Kept values:",
+      `${keptValues.join(", ")} (set by hand or by another file; --replace removes them)`,
+    ],
+  ];
+  return rows.filter((row) => row !== false);
+}
+
 function printAdded(report: AddReport): string {
   const {
     name,
@@ -132,6 +157,7 @@ function printAdded(report: AddReport): string {
             `its origin ${report.lostOrigin} is no longer recorded: use --chart to keep it in keelson outdated`,
           ],
         ]),
+    ...notesOf(report),
     ...(valuesFiles.length < 2 ? [] : [["Values:", `${valuesFiles.join(", ")} (later files win)`]]),
     ...(removed.length === 0 ? [] : [["Removed:", removed.join(", ")]]),
     ...(report.kept ?? []).map(({ file, reason }) => ["Kept:", `${file} (${reason})`]),

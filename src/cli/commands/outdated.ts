@@ -11,7 +11,7 @@ export const outdatedCommand: Command = {
   group: "keep",
   summary: "list the current and newest version of each chart",
   description:
-    "Asks the repository that keelson add --chart recorded for each chart's newest stable version. It runs Helm, so Helm's repositories and logins apply. An environment has its own line if it uses another chart than the add-on itself. Needs no cluster, and changes no add-on.",
+    "Asks each chart's repository or registry for its newest stable version, and for the newest of its current major version. The repository is the one that keelson add --chart recorded, or that spec.chart refers to. Helm's repositories and logins apply. An environment has its own line if it uses another chart than the add-on itself. Needs no cluster, and changes no add-on.",
   operands: [DIRECTORY_OPERAND],
   options: [...FILENAME_OPTIONS, OUTPUT_OPTION],
   examples: [{ args: "outdated addons/", does: "find newer charts" }],
@@ -41,6 +41,11 @@ function printOutdated({ charts, problems }: OutdatedReport, directory: string):
   ]);
   const notes = [
     ...new Set(charts.flatMap(({ addon, message }) => (message === undefined ? [] : `${addon}: ${message}`))),
+    ...charts.flatMap(({ addon, environment, newest, newestOfMajor }) =>
+      newestOfMajor === undefined || newestOfMajor === newest
+        ? []
+        : `${addon}: the newest of its major version${environment === undefined ? "" : ` in ${environment}`} is ${newestOfMajor}`,
+    ),
     ...problems.map(({ message, ...place }) => `${formatPlace(place)}: ${message}`),
   ];
   const first = charts.find(({ state }) => state === "outdated");

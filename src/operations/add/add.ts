@@ -7,8 +7,12 @@ import { findPackages, loadDirectoryOnce } from "../../source/index.ts";
 import { filesNamedBy, loadVariants, type Variant } from "../offline/environment-files.ts";
 import { renderPackage } from "../offline/render-packages.ts";
 import { type ChartTools, chartArchive, valuesFile } from "./chart.ts";
-import { ChartOrigins } from "./chart-origin.ts";
+import { type ChartMetadata, ChartOrigins, metadataOf } from "./chart-origin.ts";
+import { pinnedReference, splitOciChart } from "./chart-registry.ts";
+import { isDowngrade } from "./chart-versions.ts";
+import { type CurrentChart, currentChart, currentVersion, requireSuccessor } from "./current-chart.ts";
 import { descriptorTree } from "./descriptor.ts";
+import { writeForEnvironment } from "./environment.ts";
 import { type Input, isChart, readInputs, rejected } from "./inputs.ts";
 import {
   type AddOptions,
@@ -17,7 +21,6 @@ import {
   existingDescriptor,
   missingPackage,
   originIn,
-  writeForEnvironment,
   writePackage,
 } from "./package.ts";
 
@@ -30,11 +33,14 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
   const { name, environment } = options;
   const found = findPackages(await loadDirectoryOnce(root, io.signal)).find((each) => each.name === name);
   const folder = join(root, found?.folder ?? name);
-  const tools = { settings: renderSettings(settings, io), signal: io.signal, folder };
+  const helm = renderSettings(settings, io);
+  const tools = { settings: helm, signal: io.signal, folder, origins: new ChartOrigins(helm, io.signal) };
   const values = (options.values ?? []).map(valuesFile);
   const { variants } = await loadVariants(settings, io);
-  const { inputs, origin } = await gather(options, tools, variants);
-  const content = { inputs, values, origin, variants };
+  const variant = environment === undefined ? undefined : variants.find((each) => each.environment === environment);
+  const current = currentChart(variant?.packages.find((each) => each.name === name) ?? found);
+  const { chart, previousVersion, ...source } = await nextSource(options, tools, current);
+  const content = { ...source, values, variants };
   try {
     const report =
       environment === undefined
@@ -45,8 +51,16 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
     const pinned = others.flatMap((each) =>
       each.environment === undefined ? [] : { environment: each.environment, chart: chartsOf(each).at(-1) ?? "" },
     );
-    if (report.files.some(isChart) || inputs.length === 0) await warnIfNotRendering(report, settings, io);
-    return { ...report, ...(environment === undefined && pinned.length > 0 && { pinned }) };
+    if (report.files.some(isChart) || source.inputs.length === 0) await warnIfNotRendering(report, settings, io);
+    const isSameChart = current?.name === undefined || current.name === chart?.name;
+    const previous = previousVersion ?? report.previousVersion;
+    return {
+      ...report,
+      ...(previous && { previousVersion: previous }),
+      ...(isSameChart && isDowngrade(previous, report.version) && { outcome: "downgraded" }),
+      ...(chart?.isDeprecated && { deprecated: true }),
+      ...(environment === undefined && pinned.length > 0 && { pinned }),
+    };
   } catch (cause) {
     if (isKeelsonError(cause)) throw cause;
     // The system's error message ends with a path in the temporary staging folder. Remove that path.
@@ -55,34 +69,59 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
   }
 }
 
+/** The new manifests or chart. A chart is checked against the package's current one. */
+async function nextSource(
+  options: AddOptions,
+  tools: Required<ChartTools>,
+  current: CurrentChart | undefined,
+): Promise<
+  Pick<Content, "inputs" | "origin" | "reference"> & {
+    readonly chart: ChartMetadata | undefined;
+    readonly previousVersion?: string | undefined;
+  }
+> {
+  const { inputs, origin } = await gather(options, tools, current);
+  const archive = inputs.find(({ path }) => isChart(path));
+  const chart = archive && metadataOf(archive.bytes, archive.path);
+  if (chart === undefined || current === undefined) return { chart, inputs, origin };
+  const isLatest = origin !== undefined && asksForLatest(options);
+  const previousVersion = isLatest ? await currentVersion(current, tools.origins) : current.version;
+  // A registry may store a chart under another name than that in its Chart.yaml.
+  const name = origin !== undefined && origin === current.origin ? chart.name : current.name;
+  if (!options.replace) requireSuccessor({ name, version: previousVersion }, chart, isLatest);
+  // With only --version, a package that refers to a registry goes on doing so.
+  if (origin === undefined || current.reference === undefined || options.chart !== undefined)
+    return { chart, previousVersion, inputs, origin };
+  const reference = await pinnedReference(origin, chart.version, tools);
+  return { chart, previousVersion, reference, inputs: [], origin: undefined };
+}
+
+function asksForLatest({ chart, version }: AddOptions): boolean {
+  return (chart?.version ?? version ?? "latest") === "latest" && !splitOciChart(chart?.chart ?? "").isPinned;
+}
+
 /** Reads or downloads the files to add. For a downloaded chart, also returns the URL that it came from (`origin`). */
 async function gather(
   options: AddOptions,
-  tools: ChartTools,
-  variants: readonly Variant[],
+  tools: Required<ChartTools>,
+  current: CurrentChart | undefined,
 ): Promise<Pick<Content, "inputs" | "origin">> {
-  const { name, chart, version, environment } = options;
-  const origins = new ChartOrigins(tools.settings, tools.signal);
+  const { name, chart, version } = options;
+  const { origins } = tools;
   const download = async (reference: ChartReference): Promise<readonly Input[]> => [
     { ...(await chartArchive(reference, tools)), objects: [] },
   ];
   const exact = (text: string | undefined): string | undefined => (text === "latest" ? undefined : text);
-  if (chart !== undefined) {
-    const origin = await origins.originOf(chart);
-    // If the chart is named through a Helm repository alias (`REPO/CHART`), call `referenceOf`, which updates Helm's cached
-    // index of that repository. A stale index may lack the requested version.
-    const isByName = origin !== undefined && chart.repo === undefined && !origin.startsWith("oci://");
-    const reference = (isByName && (await origins.referenceOf(origin))) || chart;
-    return { inputs: await download({ ...reference, version: exact(chart.version) }), origin };
-  }
+  if (chart !== undefined)
+    return {
+      inputs: await download({ ...chart, version: exact(chart.version) }),
+      origin: await origins.originOf(chart),
+    };
   if (version !== undefined) {
-    const own =
-      environment &&
-      variants.find((each) => each.environment === environment)?.packages.find((each) => each.name === name);
-    const descriptor =
-      own && own.kind === "valid" ? own.descriptor : descriptorTree(existingDescriptor(tools.folder, name) ?? "");
+    const descriptor = existingDescriptor(tools.folder, name);
     if (descriptor === undefined) throw missingPackage(name, tools.folder);
-    const origin = originIn(descriptor);
+    // The descriptor of a package that has lost its archive still has the origin.
+    const origin = current === undefined ? originIn(descriptorTree(descriptor)) : current.origin;
     const reference = origin === undefined ? undefined : await origins.referenceOf(origin, exact(version));
     if (reference === undefined)
       throw rejected(`the origin of ${name}'s chart is not known: pass --chart once, which records it`);

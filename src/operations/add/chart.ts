@@ -7,11 +7,11 @@ import {
   type ChartReference,
   chartVersionOf,
   packageChart,
-  pullChart,
   type RenderSettings,
   readChartArchive,
 } from "../../render/index.ts";
 import { DESCRIPTOR_FILE, ruleFor } from "../../source/index.ts";
+import { ChartOrigins } from "./chart-origin.ts";
 
 /** A file to copy into a package. */
 export interface AddedFile {
@@ -26,6 +26,8 @@ export interface ChartTools {
   readonly signal: AbortSignal;
   /** The package's folder. It may not exist yet. */
   readonly folder: string;
+  /** Pass the same object to several downloads, so that each index is read once. */
+  readonly origins?: ChartOrigins;
 }
 
 /** Gets a chart from a repository, file or folder, and returns it as an archive named `NAME-VERSION.tgz`. */
@@ -49,11 +51,14 @@ function storedArchive(path: string, files: ReadonlyMap<string, Uint8Array>): Bu
   }
 }
 
-function archiveBytes(reference: ChartReference, { settings, signal }: ChartTools): Promise<Uint8Array> | Uint8Array {
+function archiveBytes(
+  reference: ChartReference,
+  { settings, signal, origins = new ChartOrigins(settings, signal) }: ChartTools,
+): Promise<Uint8Array> | Uint8Array {
   const { chart, version, repo } = reference;
   if (chart.endsWith(".tgz") && existsSync(chart)) return readUserFile(chart);
   const isFolder = (version ?? repo) === undefined && existsSync(join(chart, "Chart.yaml"));
-  return isFolder ? packageChart(chart, settings, signal) : pullChart(reference, settings, signal);
+  return isFolder ? packageChart(chart, settings, signal) : origins.download(reference);
 }
 
 /** Reads and validates a file passed to `keelson add --values`. */

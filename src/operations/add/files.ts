@@ -35,7 +35,9 @@ export function removeUnused(
 ): { readonly removed: readonly string[]; readonly kept?: readonly KeptFile[] } {
   const [unknown] = variants.flatMap((variant) => variant.unknown);
   const kept = replaced.flatMap((file) => {
-    const users = variants.filter((variant) => filesNamedBy(variant, name).includes(file));
+    const users = variants.filter((variant) =>
+      filesNamedBy(variant, name).some((named) => named === "." || `${file}/`.startsWith(`${named}/`)),
+    );
     if (users.length > 0)
       return { file, reason: `used by ${users.map((each) => each.environment ?? "--overrides").join(", ")}` };
     return unknown === undefined ? [] : { file, reason: `${unknown} cannot be read, and may name it` };

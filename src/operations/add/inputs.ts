@@ -83,7 +83,7 @@ function objectsOf(bytes: Buffer, file: string, name: string): readonly Manifest
 }
 
 /** Lists the files below a folder as sorted relative paths. Skips hidden entries such as `.git`. */
-function filesBelow(folder: string, depth: number = Number.POSITIVE_INFINITY): readonly string[] {
+export function filesBelow(folder: string, depth: number = Number.POSITIVE_INFINITY): readonly string[] {
   if (depth === 0) return [];
   const names = attempt(folder, () => readdirSync(folder)).filter((name) => !name.startsWith("."));
   return names
@@ -93,7 +93,8 @@ function filesBelow(folder: string, depth: number = Number.POSITIVE_INFINITY): r
     );
 }
 
-function isFolder(path: string): boolean {
+/** Whether a path is a folder, or a link to one. */
+export function isFolder(path: string): boolean {
   return attempt(path, () => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true);
 }
 

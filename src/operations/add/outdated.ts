@@ -3,11 +3,12 @@ import type { Settings } from "../../config/index.ts";
 import { describeAbsence, environmentError, type ProblemReport } from "../../controllers/addon/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import { compareText } from "../../object/index.ts";
-import { chartVersionOf, pullChart, readChartArchive } from "../../render/index.ts";
 import { type OperationIo, renderSettings } from "../../setup/index.ts";
-import { chartOfPackage, type FoundPackage } from "../../source/index.ts";
+import type { FoundPackage } from "../../source/index.ts";
 import { loadVariants } from "../offline/environment-files.ts";
-import { ChartOrigins, isLaterVersion, ORIGIN_ANNOTATION } from "./chart-origin.ts";
+import { ChartOrigins, type OfferedVersions } from "./chart-origin.ts";
+import { isLaterVersion, newestOfMajor } from "./chart-versions.ts";
+import { type CurrentChart, currentChart, currentVersion } from "./current-chart.ts";
 
 /**
  * The result of checking one chart for a newer version. This is either the add-on's default chart, or a chart that an
@@ -20,14 +21,18 @@ export interface OutdatedChart {
    * chart are not listed.
    */
   readonly environment?: string;
-  /** `chart` and `current` are absent if the chart is referenced by its digest. */
+  /** `chart` and `current` are absent if the chart cannot be read. */
   readonly chart?: string;
   readonly current?: string;
-  /** The newest stable version. */
+  /** The newest stable version, or the newest prerelease of a chart that has no stable version. */
   readonly newest?: string;
+  /** The newest stable version of the current major version. Present only if it is newer than `current`. */
+  readonly newestOfMajor?: string;
+  /** True if the chart's maintainers have marked its newest version as deprecated. */
+  readonly deprecated?: true;
   readonly origin?: string;
-  readonly state: "current" | "outdated" | "unknown-origin" | "unreachable";
-  /** Explains the state `unknown-origin` or `unreachable`. */
+  readonly state: "current" | "outdated" | "deprecated" | "unknown-origin" | "unreachable";
+  /** Explains `deprecated`, and the states `unknown-origin` and `unreachable`. */
   readonly message?: string;
 }
 
@@ -38,7 +43,8 @@ export interface OutdatedReport {
   readonly problems: readonly ProblemReport[];
 }
 
-type Listed = Omit<OutdatedChart, "state">;
+type Listed = Pick<OutdatedChart, "addon" | "environment"> & CurrentChart;
+type Lookup = (origin: string) => Promise<OfferedVersions | undefined>;
 
 const REQUESTS_AT_ONCE = 4;
 
@@ -58,8 +64,11 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
       .filter((chart) => !own.some((each) => JSON.stringify(each) === JSON.stringify(chart)))
       .map((chart) => ({ ...chart, environment })),
   );
-  const newestOf = newestVersions(settings, io);
-  const charts = await Promise.all([...own, ...others].map((chart) => withState(chart, newestOf)));
+  const [origins, limiter] = [new ChartOrigins(renderSettings(settings, io), io.signal), new Limiter(REQUESTS_AT_ONCE)];
+  const lookUp = lookupIn(origins);
+  const charts = await Promise.all(
+    [...own, ...others].map((chart) => limiter.run(() => withState(chart, origins, lookUp), io.signal)),
+  );
   const invalid = [...packages, ...asked.flatMap((each) => each.packages)].flatMap((each) =>
     each.kind === "invalid" ? each.problems : [],
   );
@@ -73,49 +82,48 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
 }
 
 function listedChart(found: FoundPackage): readonly Listed[] {
-  if (found.kind === "invalid" || found.descriptor.spec.chart === undefined) return [];
-  const [chart, origin] = [chartOfPackage(found), found.descriptor.metadata.annotations?.[ORIGIN_ANNOTATION]];
-  return [
-    { addon: found.name, ...(chart && { chart: chart.name, current: chart.version }), ...(origin && { origin }) },
-  ];
+  const chart = currentChart(found);
+  return chart === undefined || found.name === undefined ? [] : [{ addon: found.name, ...chart }];
 }
 
-async function withState(
-  listed: Listed,
-  newestOf: (origin: string) => Promise<string | undefined>,
-): Promise<OutdatedChart> {
-  const { addon, origin, current } = listed;
+async function withState(listed: Listed, origins: ChartOrigins, lookUp: Lookup): Promise<OutdatedChart> {
+  const { addon, environment, name, version, origin } = listed;
+  const known = {
+    addon,
+    ...(environment && { environment }),
+    ...(name && { chart: name }),
+    ...(version && { current: version }),
+    ...(origin && { origin }),
+  };
   try {
-    const newest = origin === undefined || current === undefined ? undefined : await newestOf(origin);
-    if (newest === undefined || current === undefined)
-      return {
-        ...listed,
-        state: "unknown-origin",
-        message: `to record its origin, download it with keelson add ${addon} --chart REF`,
-      };
-    return { ...listed, newest, state: isLaterVersion(newest, current) ? "outdated" : "current" };
+    const current = await currentVersion(listed, origins);
+    const offered = origin === undefined || current === undefined ? undefined : await lookUp(origin);
+    if (offered !== undefined && current !== undefined) return { ...known, current, ...compare(current, offered) };
+    const message = `to record its origin, download it with keelson add ${addon} --chart REF`;
+    return { ...known, state: "unknown-origin", message };
   } catch (error) {
     if (isAborted(error)) throw error;
-    return { ...listed, state: "unreachable", message: messageOf(error) };
+    return { ...known, state: "unreachable", message: messageOf(error) };
   }
 }
 
-/**
- * Returns a function that finds the newest stable version of the chart at a URL, and caches the result. The function pulls
- * the chart without a version, because Helm then chooses the newest stable one.
- */
-function newestVersions(settings: Settings, io: OperationIo): (origin: string) => Promise<string | undefined> {
-  const helm = renderSettings(settings, io);
-  const [origins, limiter] = [new ChartOrigins(helm, io.signal), new Limiter(REQUESTS_AT_ONCE)];
-  const answers = new Map<string, Promise<string | undefined>>();
-  const ask = async (origin: string): Promise<string | undefined> => {
-    const reference = await origins.referenceOf(origin);
-    if (reference === undefined) return undefined;
-    return chartVersionOf(readChartArchive(await pullChart(reference, helm, io.signal), origin).get("Chart.yaml"))
-      .version;
+function compare(current: string, { versions, newest, isDeprecated }: OfferedVersions): Omit<OutdatedChart, "addon"> {
+  const ofMajor = newestOfMajor(versions, current);
+  return {
+    newest,
+    ...(ofMajor !== undefined && isLaterVersion(ofMajor, current) && { newestOfMajor: ofMajor }),
+    state: isLaterVersion(newest, current) ? "outdated" : isDeprecated ? "deprecated" : "current",
+    ...(isDeprecated && { deprecated: true, message: "the chart is deprecated: see its README for a successor" }),
   };
+}
+
+/** Returns a function that finds the versions of the chart at a URL, and caches the result. */
+function lookupIn(origins: ChartOrigins): Lookup {
+  const answers = new Map<string, ReturnType<Lookup>>();
   return (origin) => {
-    const answer = answers.get(origin) ?? limiter.run(() => ask(origin), io.signal);
+    const answer =
+      answers.get(origin) ??
+      origins.referenceOf(origin).then((reference) => reference && origins.versionsOf(reference));
     answers.set(origin, answer);
     return answer;
   };

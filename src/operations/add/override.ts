@@ -3,16 +3,21 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { dump } from "js-yaml";
-import { readDocuments, readValues } from "../../manifest/index.ts";
-import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
-import { DESCRIPTOR_API_VERSION, ENVIRONMENTS_FOLDER, valueLeaves } from "../../source/index.ts";
+import { readDocuments } from "../../manifest/index.ts";
+import { fieldOf } from "../../object/index.ts";
+import { DESCRIPTOR_API_VERSION, ENVIRONMENTS_FOLDER } from "../../source/index.ts";
 import type { Variant } from "../offline/environment-files.ts";
 import type { AddedFile } from "./chart.ts";
 import { rejected } from "./inputs.ts";
+import { type Field, isEncrypted, type OtherValues, valuesFields, withValues } from "./override-values.ts";
 import { withPath } from "./yaml-edit.ts";
 
-/** The path of a field in a `keelson.yaml`, and the field's new value. */
-export type Field = readonly [path: readonly string[], value: unknown];
+/** The change of an override. See `withValues` for `replace`. */
+interface OverrideChange {
+  readonly fields: readonly Field[];
+  readonly values?: readonly AddedFile[];
+  readonly replace?: boolean;
+}
 
 /** The package and environment to write an override for. */
 interface OverridePlace {
@@ -25,36 +30,29 @@ interface OverridePlace {
 }
 
 /**
- * Converts a values file to one field per value, under an override's `spec.values`. Setting the fields one by one keeps the
- * override's other values, as Helm does when it merges values files.
- */
-export function valuesFields({ path, bytes }: AddedFile): readonly Field[] {
-  const values = readValues(bytes, path);
-  if (isEncrypted(values))
-    throw rejected(`${path} is encrypted: write the override by hand, and encrypt it as a whole with sops`);
-  return valueLeaves(values as JsonObject, ["spec", "values"]).map(({ keys, value }) => [keys, value]);
-}
-
-/**
- * Returns the environment's override file for a package, updated with `fields`. The file's path is relative to the add-on
+ * Returns the environment's override file for a package, with the change. The file's path is relative to the add-on
  * directory. If the package has several overrides, the last unencrypted one is edited, because later overrides take
  * precedence.
  */
-export function overrideFile({ root, name, environment, variant }: OverridePlace, fields: readonly Field[]): AddedFile {
+export function overrideFile(
+  { root, name, environment, variant }: OverridePlace,
+  { fields, values = [], replace = false }: OverrideChange,
+): AddedFile & { readonly otherValues: OtherValues } {
   const [unknown] = variant?.unknown ?? [];
   if (unknown !== undefined)
     throw rejected(`${join(root, unknown)} cannot be read, and may override ${name}: see keelson lint`);
   const own = (variant?.overrides ?? []).filter((each) => each.kind === "Addon" && each.name === name);
-  const edited = (text: string): string =>
-    fields.reduce(
-      (before, [path, value]) => (isEmptyOver(before, [path, value]) ? before : withPath(before, path, value)),
-      text,
-    );
+  const edited = (before: string): { readonly text: string; readonly otherValues: OtherValues } => {
+    const withFields = fields.reduce((text, [path, value]) => withPath(text, path, value), before);
+    const { text, ...otherValues } = withValues(withFields, values, replace);
+    return { text, otherValues };
+  };
   for (const { origin, patch } of own.toReversed()) {
-    const text = readFileSync(join(root, origin.file), "utf8");
+    const { text, encode } = readAsSaved(join(root, origin.file));
     const documents = [...readDocuments(text)].flatMap((each) => (each.kind === "value" ? [each] : []));
     if (documents.some(({ value }) => isEncrypted(value))) {
-      const [path] = fields.find(([keys]) => keys.reduce(fieldOf, patch) !== undefined) ?? [];
+      const [path] =
+        [...fields, ...values.flatMap(valuesFields)].find(([keys]) => keys.reduce(fieldOf, patch) !== undefined) ?? [];
       if (path === undefined) continue;
       throw rejected(
         `${join(root, origin.file)} is encrypted and sets ${path.join(".")}: change it there with sops edit`,
@@ -68,27 +66,36 @@ export function overrideFile({ root, name, environment, variant }: OverridePlace
       throw rejected(
         `${join(root, origin.file)}:${origin.line} is in a list: make this override a document of its own`,
       );
+    const { text: document, otherValues } = edited(found.text);
     return {
       path: origin.file,
-      bytes: Buffer.from(text.slice(0, at) + edited(found.text) + text.slice(at + found.text.length)),
+      bytes: encode(text.slice(0, at) + document + text.slice(at + found.text.length)),
+      otherValues,
     };
   }
   const path = [`${name}.yaml`, `${name}.addon.yaml`]
     .map((file) => `${ENVIRONMENTS_FOLDER}/${environment}/${file}`)
     .find((file) => !existsSync(join(root, file)));
   if (path === undefined) throw rejected(`${name}.yaml and ${name}.addon.yaml exist in ${environment}: rename one`);
-  return {
-    path,
-    bytes: Buffer.from(edited(dump({ apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata: { name } }))),
+  const { text, otherValues } = edited(dump({ apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata: { name } }));
+  return { path, bytes: Buffer.from(text), otherValues };
+}
+
+/**
+ * Reads a file as the YAML parser sees it: with LF line ends, a final newline and no byte order mark. `encode` returns an
+ * edited text to the file's own encoding and line ends.
+ */
+function readAsSaved(file: string): { readonly text: string; readonly encode: (edited: string) => Buffer } {
+  const bytes = readFileSync(file);
+  const [isUtf16, isSwapped] = [bytes[0] === 0xff || bytes[0] === 0xfe, bytes[0] === 0xfe];
+  const encoding = isUtf16 ? "utf16le" : "utf8";
+  const saved = (isSwapped ? Buffer.from(bytes).swap16() : bytes).toString(encoding);
+  const mark = saved.startsWith("\ufeff") ? "\ufeff" : "";
+  const text = `${saved.slice(mark.length).replaceAll("\r\n", "\n").replace(/\n$/, "")}\n`;
+  const encode = (edited: string): Buffer => {
+    if (edited === text) return bytes;
+    const encoded = Buffer.from(mark + (saved.includes("\r\n") ? edited.replaceAll("\n", "\r\n") : edited), encoding);
+    return isSwapped ? encoded.swap16() : encoded;
   };
-}
-
-/** Whether the new value is an empty mapping and the field already contains a mapping. Merging then changes nothing. */
-function isEmptyOver(text: string, [path, value]: Field): boolean {
-  const [document] = isJsonObject(value) ? readDocuments(text) : [];
-  return document?.kind === "value" && isJsonObject(path.reduce(fieldOf, document.value));
-}
-
-function isEncrypted(document: unknown): boolean {
-  return fieldOf(fieldOf(document, "sops"), "mac") !== undefined;
+  return { text, encode };
 }

@@ -1,5 +1,4 @@
-// Writes the output of `keelson add`: either a package with its `keelson.yaml`, or one environment's override of that
-// package.
+// Writes the output of `keelson add`: a package with its `keelson.yaml`.
 
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, posix } from "node:path";
@@ -9,14 +8,14 @@ import { loadText, type ManifestObject } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import type { ChartReference } from "../../render/index.ts";
 import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE, type Descriptor, parseDescriptor } from "../../source/index.ts";
-import { filesNamedBy, type Variant } from "../offline/environment-files.ts";
+import type { Variant } from "../offline/environment-files.ts";
 import type { AddedFile } from "./chart.ts";
 import { ORIGIN_ANNOTATION } from "./chart-origin.ts";
 import { descriptorTree, withField } from "./descriptor.ts";
 import { changedFiles, install, type KeptFile, removeUnused, staysInside } from "./files.ts";
-import { type Input, isChart, isManifest, rejected } from "./inputs.ts";
-import { type Field, overrideFile, valuesFields } from "./override.ts";
-import { versionOfPackage } from "./version.ts";
+import { type Input, isChart, rejected } from "./inputs.ts";
+import type { OtherValues } from "./override-values.ts";
+import { listedManifests, versionOfPackage } from "./version.ts";
 import { withPath } from "./yaml-edit.ts";
 
 /** The arguments of `keelson add`. */
@@ -42,18 +41,18 @@ export interface AddOptions {
   readonly namespace: string | undefined;
   readonly mode: string | undefined;
   /**
-   * Allows an upgrade in which all objects of an old manifest file are missing from the new files. By default such an
-   * upgrade is rejected, because all of those objects would be pruned.
+   * Allows another chart, a latest version that is older, and an upgrade that would prune all objects of an old manifest
+   * file. With `environment` and `values`, it also removes the override's other values.
    */
   readonly replace: boolean;
 }
 
 /** The result of `keelson add`. */
-export interface AddReport {
+export interface AddReport extends OtherValues {
   readonly name: string;
   readonly namespace: string;
   readonly folder: string;
-  readonly outcome: "created" | "upgraded" | "unchanged";
+  readonly outcome: "created" | "upgraded" | "downgraded" | "unchanged";
   readonly files: readonly string[];
   /** All values files of the package, in the order of merging. Absent if there are none. */
   readonly valuesFiles?: readonly string[];
@@ -66,6 +65,10 @@ export interface AddReport {
   readonly override?: string;
   /** Set only if the command created a new environment: the names of the environments that already existed. */
   readonly newBeside?: readonly string[];
+  /** The other environments, if the package was created in one alone. Otherwise `environment`, if it disables the package. */
+  readonly disabledIn?: readonly string[];
+  /** True if the new chart's maintainers have marked it as deprecated. */
+  readonly deprecated?: true;
   /** Set if a local file has replaced a downloaded chart: the old chart's URL, which `keelson.yaml` no longer records. */
   readonly lostOrigin?: string;
   /** The environments that override the chart, and so are not affected by the new chart. */
@@ -82,25 +85,26 @@ export interface Content {
   readonly values: readonly AddedFile[];
   /** The URL that the chart was downloaded from, if any. */
   readonly origin: string | undefined;
+  /** The new `spec.chart` of a package that refers to a registry. `inputs` is then empty. */
+  readonly reference?: string | undefined;
   readonly variants: readonly Variant[];
+  /** Called after all checks, before the package is written. */
+  readonly beforeWrite?: () => void;
 }
 
-const ORIGIN_PATH: readonly string[] = ["metadata", "annotations", ORIGIN_ANNOTATION];
+/** The place of the chart's origin in a `keelson.yaml`. */
+export const ORIGIN_PATH: readonly string[] = ["metadata", "annotations", ORIGIN_ANNOTATION];
 
 /** Creates or upgrades a package directly, rather than through an environment's override. */
-export function writePackage(
-  folder: string,
-  { inputs, values, origin, variants }: Content,
-  options: AddOptions,
-): AddReport {
+export function writePackage(folder: string, content: Content, options: AddOptions): AddReport {
+  const { inputs, values, variants, beforeWrite } = content;
   const files = [...inputs, ...values].map(({ path }) => path);
   const twice = files.find((path, at) => files.indexOf(path) !== at);
   if (twice !== undefined) throw rejected(`two files would be stored as ${twice}: rename one`);
   const before = existingDescriptor(folder, options.name);
   if (before === undefined && inputs.length === 0) throw missingPackage(options.name, folder);
   const previousVersion = versionOfPackage(folder, before ?? "");
-  const next = nextDescriptor(before, files.slice(0, inputs.length), options);
-  const described = inputs.length === 0 ? next : withPath(next, ORIGIN_PATH, origin);
+  const described = withSource(nextDescriptor(before, files.slice(0, inputs.length), options), content);
   const listed = [fieldOf(fieldOf(descriptorTree(described), "spec"), "valuesFiles") ?? []]
     .flat()
     .map((path) => posix.normalize(String(path)));
@@ -113,7 +117,7 @@ export function writePackage(
           [...listed.filter((path) => !files.includes(path)), ...values.map(({ path }) => path)],
         );
   const { metadata, spec } = validDescriptor(text);
-  const replaced = before === undefined || inputs.length === 0 ? [] : listedFiles(before);
+  const replaced = before === undefined || inputs.length === 0 ? [] : listedFiles(folder, before);
   const previous = replaced.filter((path) => existsSync(join(folder, path)));
   if (!options.replace) requireSuccessors(folder, previous, inputs);
   const contents = [...inputs, ...values, { path: DESCRIPTOR_FILE, bytes: Buffer.from(text) }];
@@ -125,6 +129,7 @@ export function writePackage(
     throw rejected(`${join(folder, other.path)} exists and is not a manifest of the package: rename one of the two`);
   const outside = changed.find(({ path }) => !staysInside(folder, path));
   if (outside !== undefined) throw rejected(`${join(folder, outside.path)} is behind a link that leaves the package`);
+  beforeWrite?.();
   install(folder, changed, before === undefined);
   const removal = removeUnused(
     folder,
@@ -149,68 +154,16 @@ export function writePackage(
   };
 }
 
+/** Records where a new chart comes from. */
+function withSource(text: string, { inputs, origin, reference }: Content): string {
+  if (reference !== undefined) return withField(text, ["spec", "chart"], reference);
+  return inputs.length === 0 ? text : withPath(text, ORIGIN_PATH, origin);
+}
+
 function validDescriptor(text: string): Descriptor {
   const parsed = parseDescriptor(text);
   if (parsed.kind === "valid") return parsed.descriptor;
   throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);
-}
-
-/** Stores a chart in the package's folder, and sets the chart and values in one environment's override. */
-export function writeForEnvironment(
-  { root, folder, environment }: { readonly root: string; readonly folder: string; readonly environment: string },
-  { inputs, values, origin, variants }: Content,
-  { name, namespace, mode }: AddOptions,
-): AddReport {
-  const descriptor = existingDescriptor(folder, name) ?? "";
-  const parsed = parseDescriptor(descriptor);
-  if (parsed.kind !== "valid")
-    throw rejected(`there is no package ${name} in ${root}: add it without --environment first`);
-  const { metadata, spec } = parsed.descriptor;
-  const [archive, second] = inputs;
-  if (spec.chart === undefined || second !== undefined || (archive !== undefined && !isChart(archive.path)))
-    throw rejected("--environment is for the version and values of a chart: override the objects of other packages");
-  const variant = variants.find((each) => each.environment === environment);
-  const before = (variant === undefined ? [] : filesNamedBy(variant, name)).filter(isChart).at(-1);
-  const inherited = variant?.packages.find((each) => each.name === name);
-  const hasOtherOrigin =
-    origin !== undefined && origin !== originIn(inherited?.kind === "valid" ? inherited.descriptor : parsed.descriptor);
-  const fields: readonly Field[] = [
-    [["metadata", "namespace"], namespace],
-    [ORIGIN_PATH, hasOtherOrigin ? origin : undefined],
-    [["spec", "mode"], mode],
-    [["spec", "chart"], archive?.path],
-    ...values.flatMap(valuesFields),
-  ];
-  const override = overrideFile(
-    { root, name, environment, variant },
-    fields.filter(([, value]) => value !== undefined),
-  );
-  const [archives, overrides] = [changedFiles(folder, inputs), changedFiles(root, [override])];
-  const taken = archives.find(({ path }) => existsSync(join(folder, path)));
-  if (taken !== undefined)
-    throw rejected(`${join(folder, taken.path)} exists with other content: give the chart a new version`);
-  const previousVersion = versionOfPackage(folder, descriptor, before);
-  install(folder, archives, false);
-  install(root, overrides, false);
-  const isReplaced =
-    archive !== undefined && before !== undefined && ![archive.path, ...listedFiles(descriptor)].includes(before);
-  const version = versionOfPackage(folder, descriptor, archive?.path ?? before);
-  return {
-    name,
-    namespace: namespace ?? (inherited?.kind === "valid" ? inherited.descriptor.metadata : metadata).namespace,
-    folder,
-    environment,
-    override: join(root, override.path),
-    ...(variant === undefined && { newBeside: variants.flatMap((each) => each.environment ?? []) }),
-    outcome: archives.length + overrides.length === 0 ? "unchanged" : "upgraded",
-    files: inputs.map(({ path }) => path),
-    ...removeUnused(folder, isReplaced ? [before] : [], {
-      name,
-      variants: variants.filter((each) => each !== variant),
-    }),
-    ...(version && { version }),
-    ...(previousVersion && { previousVersion }),
-  };
 }
 
 /** The URL that the chart was downloaded from, as recorded in a parsed `keelson.yaml`. */
@@ -253,12 +206,9 @@ function nextDescriptor(
 }
 
 /** The paths of the manifest files, or of the chart archive, that a `keelson.yaml` lists. */
-function listedFiles(descriptor: string): readonly string[] {
-  const spec = fieldOf(descriptorTree(descriptor), "spec");
-  const paths = [fieldOf(spec, "manifests") ?? fieldOf(spec, "chart")]
-    .flat()
-    .map((path) => posix.normalize(String(path)));
-  return paths.filter((path) => path !== DESCRIPTOR_FILE && (isChart(path) || isManifest(path)));
+export function listedFiles(folder: string, descriptor: string): readonly string[] {
+  const { spec } = validDescriptor(descriptor);
+  return spec.chart === undefined ? listedManifests(folder, spec) : [posix.normalize(spec.chart)].filter(isChart);
 }
 
 /** Rejects an upgrade if all objects of an old manifest file are missing from the new files, and so would be pruned. */

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isLaterVersion } from "./chart-origin.ts";
+import { isLaterVersion } from "./chart-versions.ts";
 import { withPath } from "./yaml-edit.ts";
 
 it.each<[string, string, unknown, string]>([

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
+import * as v from "valibot";
 import { KeelsonError } from "../../errors/index.ts";
 import { unavailable } from "./http.ts";
 import { Login, type LoginOptions } from "./login.ts";
@@ -28,6 +29,7 @@ export interface Resolved {
 }
 
 const MAX_PAGES = 10;
+const TAG_LIST = v.pipe(v.string(), v.parseJson(), v.object({ tags: v.nullable(v.array(v.string())) }));
 /**
  * How long to resolve tags with GET after a HEAD request gave no usable result. After this time HEAD is tried again,
  * because each GET may count towards the registry's pull rate limit.
@@ -148,6 +150,21 @@ export class Registry {
       request = { ...request, url: new URL(next, reply.url) };
     }
     return found;
+  }
+
+  /** All tags of the repository. */
+  async tags(signal: AbortSignal): Promise<readonly string[]> {
+    const tags = new Set<string>();
+    for (let url = this.#transport.urlOf(`/v2/${this.#repository}/tags/list`); ; ) {
+      const reply = await this.#send({ method: "GET", url, headers: { accept: "application/json" } }, signal);
+      const listed = v.safeParse(TAG_LIST, this.#documentIn(reply, "the list of tags")?.toString());
+      if (!listed.success) throw unavailable(`the registry lists no tags (${this.#login.describe(reply)})`);
+      const known = tags.size;
+      for (const tag of listed.output.tags ?? []) tags.add(tag);
+      const next = /<([^>]+)>\s*;\s*rel="?next/.exec(String(reply.headers.link))?.[1];
+      if (next === undefined || tags.size === known || !URL.canParse(next, reply.url.href)) return [...tags];
+      url = new URL(next, reply.url);
+    }
   }
 
   /** Closes the connections and resets the login state. Called after each poll of the registry. */
