@@ -67,7 +67,7 @@ export { Inventory, isPackageKey, type Origin, packageRef } from "./prune/invent
 export { findNeeds } from "./prune/needs.ts";
 export { setObjects } from "./prune/reads.ts";
 export { LASTING, type LastingDoubt, type RemovalEvidence, type RemovalSource } from "./prune/removal-source.ts";
-export { isMounted, ROLLOUT_KINDS } from "./prune/rollouts.ts";
+export { isMounted, mentionsIn, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export { HOOKS_FIRST } from "./prune/rules-order.ts";
 export { describeUnreadable, WAS_EMPTY } from "./prune/rules-source.ts";
 export type { PendingVersion, RemovalHold, RemovalPolicies, RemovalPolicy, RemovalWait } from "./removal-policy.ts";

@@ -11,6 +11,7 @@ const ready = (status: string, seconds: number) => ({
 const ended = (exitCode: number, seconds: number) => ({
   terminated: { exitCode, startedAt: at(seconds), finishedAt: at(seconds + 5) },
 });
+const LOST = { terminated: { exitCode: 137, reason: "ContainerStatusUnknown" } };
 const LOOPING = { waiting: { reason: "CrashLoopBackOff" } };
 
 describe("the facts of a Pod", () => {
@@ -37,6 +38,7 @@ describe("the facts of a Pod", () => {
     ["CrashLoopBackOff without a last state", LOOPING, {}, { startedAt: undefined }],
     ["a container that cannot be started", LOOPING, ended(128, 0), { startedAt: 5_000 }],
     ["a second exit in a row", ended(1, 230), ended(1, 200), { startedAt: 230_000 }],
+    ["a container that the kubelet has lost", LOST, LOST, undefined],
     ["a first exit", ended(1, 200), {}, undefined],
     ["a container that was restarted once", { running: {} }, ended(1, 200), undefined],
     ["an init container that has succeeded at last", ended(0, 230), ended(1, 200), undefined],
@@ -47,6 +49,15 @@ describe("the facts of a Pod", () => {
 
       expect(crash && { startedAt: crash.startedAt }).toEqual(expected);
     }
+  });
+
+  it.each([
+    ["was evicted", { phase: "Failed", reason: "Evicted" }],
+    ["is being evicted", { phase: "Running", conditions: [{ type: "DisruptionTarget", status: "True" }] }],
+  ])("show no crash loop in a Pod that %s", (_, status) => {
+    const containerStatuses = [{ name: "c", state: ended(137, 230), lastState: ended(1, 200) }];
+
+    expect(podFacts(pod({ ...status, containerStatuses })).crash).toBeUndefined();
   });
 
   it.each([

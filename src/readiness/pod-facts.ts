@@ -28,6 +28,8 @@ export interface PodFacts {
   /** The node that the Pod is bound to, or that its DaemonSet created it for; otherwise "". */
   readonly node: string;
   readonly isReady: boolean;
+  /** Set if the Pod has ended for good, for example by an eviction. Its controller has replaced it, or soon will. */
+  readonly isFinished?: true;
   readonly createdAt: number;
   /** Whether the Pod's status shows that it has been unready ever since it started. */
   readonly wasNeverReady: boolean;
@@ -118,6 +120,9 @@ export function podFacts(pod: KubeObject): PodFacts {
     .flatMap((list) => listOf(pathOf(pod, "status", list)))
     .map(crashOf)
     .find(Boolean);
+  const isFinished = ["Failed", "Succeeded"].includes(textOf(pod, "status", "phase"));
+  // The kubelet kills the containers of an evicted Pod before it sets the phase.
+  const isDisrupted = isFinished || conditionOf(pod, "DisruptionTarget").status === "True";
   return {
     name,
     uid,
@@ -128,7 +133,8 @@ export function podFacts(pod: KubeObject): PodFacts {
     createdAt,
     wasNeverReady: !isReady && (changedAt(pod, "Ready") ?? startedAt) <= startedAt + SAME_MOMENT_MS,
     ...(deletedAt !== undefined && { deletedAt }),
-    ...(crash && { crash }),
+    ...(isFinished && { isFinished }),
+    ...(crash && !isDisrupted && { crash }),
   };
 }
 
@@ -159,7 +165,9 @@ function intendedNode(pod: KubeObject): string {
  */
 function crashOf(container: unknown): PodFacts["crash"] {
   const [now, before] = [pathOf(container, "state", "terminated"), pathOf(container, "lastState", "terminated")];
-  const hasFailed = (end: unknown): boolean => isJsonObject(end) && numberOf(end, "exitCode") !== 0;
+  // For a container that it cannot find any more, the kubelet makes up the exit code 137.
+  const hasFailed = (end: unknown): boolean =>
+    isJsonObject(end) && numberOf(end, "exitCode") !== 0 && end.reason !== "ContainerStatusUnknown";
   const isWaiting = textOf(container, "state", "waiting", "reason") === "CrashLoopBackOff";
   if (!isWaiting && !(hasFailed(now) && hasFailed(before))) return undefined;
   const end = now ?? before;

@@ -1,5 +1,5 @@
 import { isJsonObject, type JsonObject, type KubeObject } from "../object/index.ts";
-import { conditionOf, numberOf, pathOf, textOf } from "./fields.ts";
+import { conditionOf, listOf, numberOf, pathOf, textOf } from "./fields.ts";
 
 /** A failing container that has started at least once, so that its log may explain the Pod's problem. */
 export interface FailingContainer {
@@ -47,24 +47,32 @@ export function podProblem(
   // are not the cause.
   const reason = textOf(pod, "status", "reason");
   if (reason !== "") return { reason, message: textOf(pod, "status", "message") };
-  const [init, own] = ["initContainerStatuses", "containerStatuses"].map((name) => {
-    const list = pathOf(pod, "status", name);
-    return Array.isArray(list) ? list : [];
-  });
   // Treat a successful exit as a problem only if the restart policy is Always. A Job's containers are meant to exit, and
   // the kubelet reports their exit while the Pod's phase is still Running.
   const isServer = ["", "Always"].includes(textOf(pod, "spec", "restartPolicy"));
-  const failures = [
-    ...(init ?? []).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
-    ...(own ?? []).map((each) => waitingProblem(each) ?? endProblem(each, isServer ? isJsonObject : hasFailed)),
-    ...(own ?? []).map(unreadyProblem),
-  ];
-  const problem = failures.find((each) => each !== undefined);
+  const problem = containerProblem(pod, isServer);
   if (problem !== undefined || (!isServer && phase === "Running")) return problem;
   // For a running Pod, fall back to the Ready condition, which names causes such as a readiness gate. In earlier phases,
   // that condition adds no information.
   const { reason: why, message } = conditionOf(pod, "Ready");
   return phase === "Running" ? { reason: why || phase, message } : { reason: phase || "Pending", message: "" };
+}
+
+function containerProblem(pod: KubeObject, isServer: boolean): PodProblem | undefined {
+  const init = listOf(pathOf(pod, "status", "initContainerStatuses"));
+  const own = listOf(pathOf(pod, "status", "containerStatuses"));
+  const sidecars = listOf(pathOf(pod, "spec", "initContainers"))
+    .filter((each) => textOf(each, "restartPolicy") === "Always")
+    .map((each) => textOf(each, "name"));
+  const isSidecar = (container: unknown): boolean => sidecars.includes(textOf(container, "name"));
+  // The kubelet stops the native sidecars once the other containers have ended, so their exit is then only an effect.
+  const isOver = own.length > 0 && own.every((each) => pathOf(each, "state", "terminated") !== undefined);
+  return [
+    ...init.map((each) => (isSidecar(each) ? undefined : (waitingProblem(each) ?? endProblem(each, hasFailed)))),
+    ...own.map((each) => waitingProblem(each) ?? endProblem(each, isServer ? isJsonObject : hasFailed)),
+    ...(isOver ? [] : init.filter(isSidecar)).map((each) => waitingProblem(each) ?? endProblem(each, hasFailed)),
+    ...own.map(unreadyProblem),
+  ].find((each) => each !== undefined);
 }
 
 function waitingProblem(container: unknown): PodProblem | undefined {

@@ -114,7 +114,11 @@ const TABLE: Readonly<Record<string, readonly (readonly [KubeObject, ReadinessKi
     [statefulSet({ updateRevision: "b" }), "InProgress", "revision"],
     [statefulSet({ updatedReplicas: 0 }, { updateStrategy: { rollingUpdate: { partition: 2 } } }), "InProgress", "0/1"],
     [statefulSet({ updatedReplicas: 1 }, { updateStrategy: { rollingUpdate: { partition: 2 } } }), "Current", ""],
-    [statefulSet({ readyReplicas: 0 }, { updateStrategy: { type: "OnDelete" } }), "Current", "on delete"],
+    [statefulSet({ readyReplicas: 0 }, { updateStrategy: { type: "OnDelete" } }), "InProgress", "ready: 0/3"],
+    [statefulSet({ updateRevision: "b" }, { updateStrategy: { type: "OnDelete" } }), "Current", "on delete"],
+    [statefulSet({ availableReplicas: 2 }, { minReadySeconds: 30 }), "InProgress", "available: 2/3"],
+    [statefulSet({}, { minReadySeconds: 30, updateStrategy: { type: "OnDelete" } }), "InProgress", "available: 0/3"],
+    [statefulSet({ availableReplicas: 3 }, { minReadySeconds: 30 }), "Current", ""],
   ],
   DaemonSet: [
     [daemonSet({}), "Current", ""],

@@ -58,19 +58,22 @@ export function replicaSetReadiness(object: KubeObject): Readiness {
 }
 
 /**
- * StatefulSet: ready if all replicas are ready, and all are updated. Replicas with an ordinal below the rolling update's
- * `partition` need not be updated.
+ * StatefulSet: ready if all replicas have been ready for `minReadySeconds`, and all are updated. Under `OnDelete`, or below
+ * the rolling update's `partition`, they need not be updated. kstatus ignores `minReadySeconds`, and all Pods under `OnDelete`.
  */
 export function statefulSetReadiness(object: KubeObject): Readiness {
   const [spec, status] = [section(object, "spec"), section(object, "status")];
-  if (textOf(spec, "updateStrategy", "type") === "OnDelete") return current("updated on delete only");
+  const isOnDelete = textOf(spec, "updateStrategy", "type") === "OnDelete";
   const [wanted, total] = [numberOf(spec, "replicas", 1), numberOf(status, "replicas")];
   const ready = numberOf(status, "readyReplicas");
+  const available = numberOf(spec, "minReadySeconds") > 0 ? numberOf(status, "availableReplicas") : ready;
   return (
     firstOf(
       total < wanted && inProgress(`replicas: ${total}/${wanted}`),
       ready < wanted && inProgress(`ready: ${ready}/${wanted}`),
+      available < wanted && inProgress(`available: ${available}/${wanted}`),
       total > wanted && inProgress(`pending termination: ${total - wanted}`),
+      isOnDelete && current("updated on delete only"),
     ) ?? statefulSetRollout(object, wanted)
   );
 }

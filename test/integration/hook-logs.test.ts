@@ -20,7 +20,10 @@ describeWithControlPlane("the last log lines", (plane) => {
   it.skipIf(LACKS_PROGRAMS)("of a hook outlive its Pod, and only who may read their Secret sees them", async () => {
     const [admin, proxy] = [await Admin.of(plane()), await plane().startFaultProxy()];
     onTestFinished(() => admin.close());
-    proxy.addFault({ path: /\/log$/ }, { kind: "respond", status: 200, body: "connecting\nno table users\n" });
+    proxy.addFault(
+      { path: /\/log$/ },
+      { kind: "respond", status: 200, body: `connecting\nno table users\n${"at x ".repeat(2_000)}\n` },
+    );
     const chart = Object.entries(chartOf(HOOK)).map(([path, text]) => [`db/${path}`, text]);
     const directory = folderOf({
       ...Object.fromEntries(chart),

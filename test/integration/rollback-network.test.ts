@@ -106,6 +106,35 @@ describeWithControlPlane("upgrades of a network plugin", (plane) => {
     expect(proxy.attempts).toBeGreaterThan(attempts);
   });
 
+  it("that fail after their rollback name the configuration which no Pod had read", async () => {
+    const mount = { volumes: [{ name: "conf", configMap: { name: "conf" } }] };
+    const release = (tag: string, conf: string, other = conf) =>
+      plain(limited("4s", onHost("typo", tag, mount)), valued("conf", conf), valued("unmounted", other));
+    const daemon = await start("typo", { [NET]: release("1", "good") });
+    await daemon.knowsHealthy(NET);
+    for (const text of [release("1", "typo"), release("1", "typo", "more")]) {
+      const before = await healthyOf(daemon);
+      daemon.write(NET, text);
+      await eventually("it counts as healthy", async () => (await healthyOf(daemon)) !== before, PATIENT);
+    }
+    pods.onStart = (node) => pods.withoutNetwork.set(node, new Date());
+
+    daemon.write(NET, release("2", "typo", "more"));
+
+    await untilSaid(daemon, /still not ready after the rollback to revision 3/);
+    expect(statusOf(daemon)?.addons?.[0]?.warnings?.join()).toMatch(
+      /\. ConfigMap default\/conf changed .*: keelson rollback net.yaml 1, then kubectl rollout restart -n default daemonset\/typo$/,
+    );
+    expect(await runKeelson(plane(), "typo", "rollback", NET, "1", "--yes")).toMatchObject({ code: 0 });
+    await eventually(
+      "it is back",
+      async () => (await admin.find(pathOf(configMap("conf")))).data.a === "good",
+      PATIENT,
+    );
+    pods.withoutNetwork.clear();
+    await eventually("the warning ends", () => statusOf(daemon)?.addons?.[0]?.warnings === undefined, PATIENT);
+  });
+
   itNightly("are rolled back if a node reports late, also after a restart and a second bad version", async () => {
     const release = (tag: string) => plain(limited("10s", onHost("late", tag)));
     playPlugin("late", 11_000);

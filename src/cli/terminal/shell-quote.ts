@@ -1,4 +1,1 @@
-/** Quotes text, if necessary, so that a POSIX shell reads it as one word. */
-export function shellQuote(text: string): string {
-  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-}
+export { shellQuote } from "../../log/index.ts";

@@ -45,7 +45,7 @@ export function loopStatus(
     delayed: delayedAddons(engine.desired),
     dependencies: parts.dependencies.reports,
     upgrades: parts.rollback.reports,
-    warnings: [...parts.stuckPods.warnings, ...parts.rollback.warnings],
+    warnings: [...parts.stuckPods.warnings, ...parts.rollback.warnings, ...parts.failedRollbacks.warnings],
     suspended: suspended && pinReport(suspended),
     now: clock.now(),
     revision: parts.revisions?.newest,

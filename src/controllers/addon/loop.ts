@@ -281,7 +281,7 @@ export class AddonLoop {
    * milliseconds after which it must run again even if nothing changes.
    */
   async #step(term: Term): Promise<number | undefined> {
-    const { versions, records, dependencies, rollback, stuckPods, network } = this.parts;
+    const { versions, records, dependencies, rollback, stuckPods, network, failedRollbacks } = this.parts;
     const packagesMs = this.#startSteps(term, this.#options.isBound !== true);
     await versions.declare();
     await this.#storeVersions(term);
@@ -290,12 +290,13 @@ export class AddonLoop {
     if (this.#options.prune.isPartial !== true) {
       await stuckPods.update(term);
       await rollback.update(term);
+      await failedRollbacks.update(term);
     }
     this.#ports.changeLog.clear("step");
     const awaitsFiles =
       (records.pins.size > 0 || this.parts.packages.removed.length > 0) &&
       this.parts.evidence.settlesAt() + AGAIN_MS > this.#ports.clock.monotonic();
-    return dependencies.isDue || rollback.isDue || stuckPods.isDue || network.isDue || awaitsFiles
+    return [dependencies, rollback, stuckPods, network, failedRollbacks].some(({ isDue }) => isDue) || awaitsFiles
       ? Math.min(AGAIN_MS, packagesMs ?? AGAIN_MS)
       : packagesMs;
   }

@@ -23,6 +23,7 @@ import { isSettled } from "./health/addon-rows.ts";
 import { AutomaticRollback } from "./health/automatic-rollback.ts";
 import { Dependencies } from "./health/dependencies.ts";
 import { DependencyMemory } from "./health/dependency-memory.ts";
+import { FailedRollbacks } from "./health/failed-rollbacks.ts";
 import { FailureKeeper } from "./health/failure-keeper.ts";
 import { NetworkWatch } from "./health/network-watch.ts";
 import { PodReader } from "./health/pod-reader.ts";
@@ -67,6 +68,7 @@ export class SetParts {
   readonly rollback: AutomaticRollback;
   readonly pods: PodReader;
   readonly network: NetworkWatch;
+  readonly failedRollbacks: FailedRollbacks;
   readonly stuckPods: StuckPods;
   /** Undefined if no revisions are kept. */
   readonly revisions: RevisionRecorder | undefined;
@@ -151,6 +153,7 @@ export class SetParts {
       onReject: (rows) => this.stuckPods.reject(rows),
       onRollback: context.onRollback,
     });
+    this.failedRollbacks = new FailedRollbacks(view, this.rollback.facts);
     this.stuckPods = new StuckPods(
       { ...view, note, isDaemon: mode === "daemon", stableMsOf: (addon) => this.rollback.facts.stableMsOf(addon) },
       state?.statefulSets,

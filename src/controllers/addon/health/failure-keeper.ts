@@ -39,7 +39,7 @@ interface FailingPod {
   readonly problem: PodProblem;
 }
 
-const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000 } as const;
+const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000, perLine: 1_000 } as const;
 /** Timeout for collecting and storing failures. It is short because the rollback waits for this work. */
 const WITHIN_MS = 3_000;
 /** The kubelet responds with this text, and status 200, if the container was removed. */
@@ -138,7 +138,8 @@ export class FailureKeeper {
     const [signal, maskSecrets] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
     const describe = async ({ pod, problem }: FailingPod): Promise<PodFailure> => {
       const mask = (text: string): string => maskSecrets(maskText(text, maskedValuesOf(pod)));
-      const lines = mask(await outputOf({ pod, problem }, term.client, signal)).slice(-LIMIT.characters);
+      const output = mask(await outputOf({ pod, problem }, term.client, signal));
+      const lines = output.split("\n").map(shortLine).join("\n").slice(-LIMIT.characters);
       const message = mask([problem.reason, problem.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
       return { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, message, ...(lines !== "" && { log: lines }) };
     };
@@ -159,6 +160,12 @@ export class FailureKeeper {
     }
     return pods.map(({ pod, message }) => ({ pod, message }));
   }
+}
+
+/** Cuts the middle out of a long line, so that it leaves room for the other lines. An error may be at either end. */
+function shortLine(line: string): string {
+  const half = LIMIT.perLine / 2;
+  return line.length <= LIMIT.perLine ? line : `${line.slice(0, half)}…${line.slice(-half)}`;
 }
 
 async function failingPodOf(

@@ -157,6 +157,11 @@ export class NetworkWatch {
     return { ...unready, since: Math.min(...times) };
   }
 
+  /** Whether nodes have had no network since an upgrade of this object, even if that upgrade has been undone. */
+  isDown(row: DesiredRow): boolean {
+    return this.#watchedIn([row]).some((each) => this.#downNodes(each).length > 0);
+  }
+
   /** Whether one of these objects is rolled out, but its nodes have not had time to report a failure. */
   isAwaiting(rows: readonly DesiredRow[]): boolean {
     return rows.some((row) => this.#isAwaited(row));

@@ -113,8 +113,9 @@ function withoutLost(
   { kind, pods, lost }: WorkloadPods,
   lostBy: number,
 ): { readonly living: readonly PodFacts[]; readonly nodes: readonly string[] } {
-  // Ignore a Deployment's terminating Pods, because it has already replaced them.
-  const counted = kind === "Deployment" ? pods.filter(({ deletedAt }) => deletedAt === undefined) : pods;
+  // Ignore a Deployment's terminating and evicted Pods, because it has already replaced them.
+  const counted =
+    kind === "Deployment" ? pods.filter(({ deletedAt, isFinished }) => deletedAt === undefined && !isFinished) : pods;
   const isLost = ({ node }: PodFacts): boolean => (lost.get(node) ?? Number.NaN) <= lostBy;
   return {
     living: counted.filter((pod) => !isLost(pod)),

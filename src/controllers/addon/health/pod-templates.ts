@@ -17,7 +17,12 @@ export class PodTemplates {
   readonly #known: WeakMap<ManifestObject, PodTemplate> = new WeakMap();
 
   /** Undefined unless the object is a Deployment, DaemonSet or StatefulSet that Keelson updates. */
-  of({ key, manifest, ref, mode }: DesiredObject): PodTemplate | undefined {
+  of({
+    key,
+    manifest,
+    ref,
+    mode,
+  }: Pick<DesiredObject, "key" | "manifest" | "ref"> & { readonly mode: string }): PodTemplate | undefined {
     if (ref.group !== "apps" || !KINDS.includes(ref.kind) || mode !== "Reconcile") return undefined;
     const known = this.#known.get(manifest);
     if (known !== undefined) return known;

@@ -29,6 +29,7 @@ const WORKLOADS: ReadonlyMap<string, ApiResource> = new Map(
 
 /** The page size for list requests that read only the first page. */
 const MAX_OBJECTS = 100;
+const LOG = { readBytes: 256 * 1024, characters: 16 * 1024 } as const;
 
 /** The resource of a kind that runs Pods, including Pod itself; undefined for other kinds. */
 export function workloadResource(kind: GroupKind): ApiResource | undefined {
@@ -95,14 +96,21 @@ export interface LogEnd {
   readonly signal: AbortSignal;
 }
 
-/** Reads a container's last log lines, at most 16 KiB, with credentials masked. */
+/** Reads a container's last log lines, with credentials masked. Returns as many as fit 16 KiB, but always the last one. */
 export async function readLogEnd(client: KubeClient, of: LogEnd): Promise<string> {
   const { pod, container, isPrevious, lines, signal } = of;
   const [namespace, name] = [pod.metadata.namespace ?? "", pod.metadata.name ?? ""].map(encodeURIComponent);
-  const query = new URLSearchParams({ container, tailLines: String(lines), limitBytes: String(16 * 1024) });
+  const query = new URLSearchParams({ container, tailLines: String(lines), limitBytes: String(LOG.readBytes) });
   if (isPrevious) query.set("previous", "true");
   const path = `/api/v1/namespaces/${namespace}/pods/${name}/log?${query}`;
-  return withoutCredentials((await client.raw("GET", path, { signal, once: true })).body);
+  const { body } = await client.raw("GET", path, { signal, once: true });
+  // The kubelet applies `limitBytes` from the first line on, so a response of that size lacks the last lines.
+  if (lines > 1 && Buffer.byteLength(body) >= LOG.readBytes)
+    return readLogEnd(client, { ...of, lines: Math.ceil(lines / 4) });
+  const text = withoutCredentials(body);
+  if (text.length <= LOG.characters) return text;
+  const lastLine = text.trimEnd().lastIndexOf("\n") + 1;
+  return text.slice(Math.min(lastLine, text.indexOf("\n", text.length - LOG.characters) + 1 || lastLine));
 }
 
 /**

@@ -1,0 +1,4 @@
+/** Quotes text, if necessary, so that a POSIX shell reads it as one word. */
+export function shellQuote(text: string): string {
+  return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
