@@ -99,6 +99,14 @@ it.each([
   expect(rows.filter((row) => /^\S+ (?:pods|controllerrevisions)/.test(row))).toEqual(expected);
 });
 
+it("lets Keelson list the Pods and Nodes of a DaemonSet on the host network", async () => {
+  const more = { spec: { template: { spec: { hostNetwork: true } } } };
+
+  const rows = rowsOf(await rbacOf([{ apiVersion: "apps/v1", kind: "DaemonSet", namespace: "a", more }], ...TABLE));
+
+  expect(rows).toEqual(expect.arrayContaining(["a pods list", "a controllerrevisions.apps list", "* nodes list"]));
+});
+
 it("grants escalate and bind by name, and escalate on all roles only if the request has no name", async () => {
   const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
   const reconciled = rowsOf(

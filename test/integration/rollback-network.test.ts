@@ -106,33 +106,47 @@ describeWithControlPlane("upgrades of a network plugin", (plane) => {
     expect(proxy.attempts).toBeGreaterThan(attempts);
   });
 
-  it("that fail after their rollback name the configuration which no Pod had read", async () => {
-    const mount = { volumes: [{ name: "conf", configMap: { name: "conf" } }] };
+  /** Makes a mistake in a ConfigMap a part of the rollback target, and then upgrades the image. */
+  const upgradeAfterTypo = async (name: string, fail: () => void) => {
+    const mount = { volumes: [{ name: "conf", configMap: { name } }] };
     const release = (tag: string, conf: string, other = conf) =>
-      plain(limited("4s", onHost("typo", tag, mount)), valued("conf", conf), valued("unmounted", other));
-    const daemon = await start("typo", { [NET]: release("1", "good") });
+      plain(limited("4s", onHost(name, tag, mount)), valued(name, conf), valued(`${name}-unmounted`, other));
+    const daemon = await start(name, { [NET]: release("1", "good") });
     await daemon.knowsHealthy(NET);
     for (const text of [release("1", "typo"), release("1", "typo", "more")]) {
       const before = await healthyOf(daemon);
       daemon.write(NET, text);
       await eventually("it counts as healthy", async () => (await healthyOf(daemon)) !== before, PATIENT);
     }
-    pods.onStart = (node) => pods.withoutNetwork.set(node, new Date());
-
+    fail();
     daemon.write(NET, release("2", "typo", "more"));
-
     await untilSaid(daemon, /still not ready after the rollback to revision 3/);
-    expect(statusOf(daemon)?.addons?.[0]?.warnings?.join()).toMatch(
-      /\. ConfigMap default\/conf changed .*: keelson rollback net.yaml 1, then kubectl rollout restart -n default daemonset\/typo$/,
-    );
+    return daemon;
+  };
+  const warningsOf = (daemon: Daemon) => statusOf(daemon)?.addons?.[0]?.warnings?.join();
+
+  it("that crash after their rollback name the configuration which no Pod had read", async () => {
+    const daemon = await upgradeAfterTypo("typo", () => {
+      pods.onStart = (_, { spec }) => pods.crashing.set(spec.containers[0].image, new Date());
+    });
+
+    expect(warningsOf(daemon)).toMatch(/\. ConfigMap default\/typo changed .*: keelson rollback net.yaml 1$/);
     expect(await runKeelson(plane(), "typo", "rollback", NET, "1", "--yes")).toMatchObject({ code: 0 });
     await eventually(
       "it is back",
-      async () => (await admin.find(pathOf(configMap("conf")))).data.a === "good",
+      async () => (await admin.find(pathOf(configMap("typo")))).data.a === "good",
       PATIENT,
     );
-    pods.withoutNetwork.clear();
-    await eventually("the warning ends", () => statusOf(daemon)?.addons?.[0]?.warnings === undefined, PATIENT);
+    pods.crashing.clear();
+    await eventually("the warning ends", () => warningsOf(daemon) === undefined, PATIENT);
+  });
+
+  itNightly("that leave nodes down after their rollback also print the command that restarts the Pods", async () => {
+    const daemon = await upgradeAfterTypo("still", () => {
+      pods.onStart = (node) => pods.withoutNetwork.set(node, new Date());
+    });
+
+    expect(warningsOf(daemon)).toMatch(/net.yaml 1, then kubectl rollout restart -n default daemonset\/still$/);
   });
 
   itNightly("are rolled back if a node reports late, also after a restart and a second bad version", async () => {

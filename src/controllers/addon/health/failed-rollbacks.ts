@@ -36,6 +36,8 @@ interface Unrepaired {
 
 /** A rollback has failed if a Pod crashes, or after this time without progress, or `rollback-after` if that is shorter. */
 const PATIENCE_MS = 60_000;
+/** A node needs up to this long to report that its network is back. */
+const RECOVERY_MS = 20_000;
 const READ_EVERY_MS = 5_000;
 const WITHIN_MS = 10_000;
 
@@ -82,19 +84,21 @@ export class FailedRollbacks {
   }
 
   #observe({ key, live }: DesiredRow, addon: string, target: number): Unrepaired {
-    const [known, progress] = [this.#unrepaired.get(key), live?.progress ?? 0];
+    const known = this.#unrepaired.get(key);
+    const progress = live?.readiness === "Current" ? Number.POSITIVE_INFINITY : (live?.progress ?? 0);
     const isSame = known?.target === target && progress <= known.progress;
     return isSame ? known : { addon, target, progress, since: this.#ports.clock.monotonic() };
   }
 
   async #judge(row: DesiredRow, known: Unrepaired, term: Term): Promise<Unrepaired> {
-    const { engine, store, pods, clock, log } = this.#ports;
+    const { engine, store, pods, network, clock, log } = this.#ports;
     const { addon, target, since } = known;
     const workload = pods.current(row);
     const isCrashing =
       workload !== undefined && workload.outdated === 0 && crashingPod(workload, undefined) !== undefined;
-    if (!isCrashing && clock.monotonic() < since + Math.min(PATIENCE_MS, this.#facts.limitOf(addon) || PATIENCE_MS))
-      return known;
+    const limitMs = Math.min(PATIENCE_MS, this.#facts.limitOf(addon) || PATIENCE_MS);
+    const patienceMs = network.isDown(row) ? Math.max(limitMs, RECOVERY_MS) : limitMs;
+    if (!isCrashing && clock.monotonic() < since + patienceMs) return known;
     const config = await findUnreadConfig(row.desired, {
       ...{ store, target, templates: this.#templates, desired: engine.desired },
       readySince: workload?.pods.filter(({ isReady }) => isReady).map(({ createdAt }) => createdAt) ?? [],

@@ -34,6 +34,18 @@ describe("HealthTimer", () => {
     expect(expires(STEPS.map((n) => ({ replicas: 2, updatedReplicas: 2, availableReplicas: n % 2 })))).toBe(true);
   });
 
+  it("expires while a node has no network, even if the rollout makes progress", () => {
+    const timer = new HealthTimer("v", 0);
+    const expired = STEPS.map((progress) => {
+      const row = { key: "a", desired: { digest: "d" }, live: { applied: "d", readiness: "InProgress", progress } };
+      timer.observe([row as DesiredRow], false, progress * 10);
+      timer.observeNetwork(progress < 2 ? undefined : 20, false);
+      return timer.isExpired(25, progress * 10);
+    });
+
+    expect(expired).toEqual([false, false, false, false, true, true]);
+  });
+
   it("counts health only from the last time that it began", () => {
     const timer = new HealthTimer("v", 0);
     for (const [isHealthy, now] of [

@@ -53,6 +53,13 @@ function workload(kind: string, words: string, more: Partial<WorkloadPods> = {})
 }
 
 describe("lost nodes", () => {
+  it("are ignored although a Deployment has kept an evicted Pod", () => {
+    const { pods, ...rest } = workload("Deployment", "- + -@before", { wanted: 2 });
+    const evicted = pods.map((pod, at): PodFacts => (at === 0 ? { ...pod, isFinished: true } : pod));
+
+    expect(ignoredNodes({ ...rest, pods: evicted }, UPGRADE)).toEqual(["n2"]);
+  });
+
   it.each<[string, string, string, Partial<WorkloadPods>?]>([
     ["DaemonSet", "new+ new-@before", "n1"],
     ["DaemonSet", "new+ old~~@before new-@before", "n1,n2"],
