@@ -16,6 +16,7 @@ import {
   ruleFor,
   withBundles,
   withOverrides,
+  workingTreeOf,
 } from "../source/index.ts";
 import { remoteSource } from "./artifact.ts";
 import type { OperationIo } from "./io.ts";
@@ -103,8 +104,9 @@ export function isSingleFile({ addonPath }: Settings): boolean {
 /** Like {@link addonSource}, but the path may also be a single manifest, or the keelson.yaml of a single package. */
 export function commandSource(settings: Settings, io: SourceIo): Source {
   const use = { ...io, isCached: false };
+  const boundary = workingTreeOf(settings.addonPath);
   if (!isSingleFile(settings))
-    return sourceOf(settings, { root: settings.addonPath, fileSystem: withBundles(nodeFileSystem) }, use);
+    return sourceOf(settings, { root: settings.addonPath, boundary, fileSystem: withBundles(nodeFileSystem) }, use);
   const file = fileAt(settings.addonPath);
   if (ruleFor(basename(file)).kind !== "manifest")
     throw new KeelsonError(
@@ -117,7 +119,7 @@ export function commandSource(settings: Settings, io: SourceIo): Source {
     nodeFileSystem
       .list(directory)
       .filter(({ name }) => directory !== root || name === basename(path) || name === ENVIRONMENTS_FOLDER);
-  return sourceOf(settings, { root, fileSystem: { ...nodeFileSystem, list } }, use);
+  return sourceOf(settings, { root, boundary, fileSystem: { ...nodeFileSystem, list } }, use);
 }
 
 /**

@@ -37,6 +37,7 @@ export { nodeFileSystem } from "./directory/file-system.ts";
 export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
 export { isGitPath, parseGitReference } from "./git/reference.ts";
+export { workingTreeOf } from "./git/working-tree.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
 export { chartFolder, isStrayFile } from "./packages/chart-folder.ts";
 export { withRegistry } from "./packages/chart-registry.ts";

@@ -31,6 +31,7 @@ import {
   unreadFiles,
   withOverrides,
   withPackages,
+  workingTreeOf,
 } from "../../source/index.ts";
 
 const WITHOUT_CLUSTER = "spec.valuesFrom is not read without a cluster: pass example values with --overrides";
@@ -170,12 +171,11 @@ export async function renderPackage(
     return undefined;
   const folder = await realpath(written);
   const root = (selected.length > 0 ? folderWith(ENVIRONMENTS_FOLDER, dirname(folder)) : undefined) ?? dirname(folder);
-  // The package's source is the add-on directory if that contains it, else its Git working tree.
+  // The package's source is its Git working tree, else the add-on directory if that contains it.
   const addons = await realpath(addonPath).catch(() => undefined);
   const boundary =
-    addons !== undefined && folder.startsWith(join(addons, sep))
-      ? addons
-      : (folderWith(".git", root) ?? folderWith(ENVIRONMENTS_FOLDER, root));
+    workingTreeOf(root) ??
+    (addons !== undefined && folder.startsWith(join(addons, sep)) ? addons : folderWith(ENVIRONMENTS_FOLDER, root));
   // The loader recognises a package only if it is a sub-folder of the loaded directory. So load the package's parent
   // folder, and hide the other add-ons in it.
   const list: typeof nodeFileSystem.list = (directory) => {

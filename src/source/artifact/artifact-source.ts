@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { type Clock, Limiter, linkedController, Signal } from "../../async/index.ts";
 import { isAborted } from "../../errors/index.ts";
 import { buildProblem, contentDigest, type ManifestSnapshot } from "../../manifest/index.ts";
@@ -42,7 +43,8 @@ export class ArtifactSource<T extends Pulled> implements Source {
       options.clock,
     );
     const fileSystem = fileSystemOf(() => this.#shown?.tree);
-    this.#files = new DirectorySource({ ...options.files, root: TREE_ROOT, fileSystem, settleMs: 0 });
+    const root = posix.join(TREE_ROOT, this.#puller.remote.folder);
+    this.#files = new DirectorySource({ ...options.files, root, boundary: TREE_ROOT, fileSystem, settleMs: 0 });
   }
 
   async load(signal: AbortSignal): Promise<ManifestSnapshot> {

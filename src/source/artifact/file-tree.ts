@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { messageOf } from "../../errors/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import { FileError, type FileStat, type FileSystem } from "../directory/file-system.ts";
@@ -13,7 +14,9 @@ export interface Content {
 export type Member =
   | { readonly kind: "file"; readonly content: Content }
   | { readonly kind: "link"; readonly target: string }
-  | { readonly kind: "directory" };
+  | { readonly kind: "directory" }
+  /** Something that exists but has no usable content, such as a submodule. It hides all paths below it. */
+  | { readonly kind: "other"; readonly why: string };
 
 type Node = Member & {
   readonly path: string;
@@ -36,6 +39,8 @@ export class FileTree {
   readonly #root: Node = { kind: "directory", path: TREE_ROOT, parent: undefined, children: new Map() };
   readonly #links: Node[] = [];
   #entries = 0;
+  /** Called with each path that a lookup does not find, relative to the root and with its known links resolved. */
+  onMissing: ((path: string) => void) | undefined;
 
   /** @throws KeelsonError InvalidArtifact if the path points outside the artifact, or a limit is exceeded */
   add(path: string, member: Member): void {
@@ -59,11 +64,12 @@ export class FileTree {
     }
   }
 
-  /** Throws `InvalidArtifact` if a symlink points outside the artifact. A dangling symlink only makes that file unreadable. */
-  requireLinksInside(): void {
+  /** Throws `InvalidArtifact` if a symlink points outside `folder`. A dangling symlink only makes that file unreadable. */
+  requireLinksInside(folder = ""): void {
+    const top = this.find(`${TREE_ROOT}/${folder}`) ?? this.#root;
     for (const { path } of this.#links) {
-      const name = path.slice(TREE_ROOT.length + 1);
-      if (this.#resolve(name, true) === "outside")
+      const name = path.slice(top.path.length + 1);
+      if (this.#resolve(name, true, top) === "outside")
         throw invalid(`the link ${quote(name)} leaves the folder: replace it by a copy of its target`);
     }
   }
@@ -78,19 +84,28 @@ export class FileTree {
     return found === "outside" ? undefined : found;
   }
 
-  #resolve(path: string, isFollowing: boolean): Node | "outside" | undefined {
+  #resolve(path: string, isFollowing: boolean, top: Node = this.#root): Node | "outside" | undefined {
     const left = path.split("/").reverse();
-    let [node, links] = [this.#root, 0];
+    let [node, links] = [top, 0];
     for (let name = left.pop(); name !== undefined; name = left.pop()) {
       if (name === "" || name === ".") continue;
-      const next = name === ".." ? node.parent : node.children.get(name);
-      if (next === undefined) return name === ".." ? "outside" : undefined;
+      if (name === ".." && node === top) return "outside";
+      const next = this.#step(node, name, left);
+      if (next === undefined || next.kind === "other") return next;
       if (next.kind !== "link" || (!isFollowing && left.length === 0)) node = next;
       else if (next.target.startsWith("/")) return "outside";
       else if (++links > MAX_LINKS) return undefined;
       else left.push(...next.target.split("/").reverse());
     }
     return node;
+  }
+
+  /** `left` has the rest of the path, in reverse. */
+  #step(node: Node, name: string, left: readonly string[]): Node | undefined {
+    const next = name === ".." ? node.parent : node.children.get(name);
+    if (next === undefined)
+      this.onMissing?.(posix.relative(TREE_ROOT, posix.join(node.path, name, ...left.toReversed())));
+    return next;
   }
 
   #count(): void {
@@ -113,6 +128,7 @@ export function fileSystemOf(tree: () => FileTree | undefined): FileSystem {
     list: (directory) => [...nodeAt(directory).children].map(([name, { kind }]) => ({ name, kind })),
     stat(path) {
       const node = tree()?.find(path);
+      if (node?.kind === "other") throw new FileError("EINVAL", node.why);
       return node && statOf(node);
     },
     readLink(path) {

@@ -17,6 +17,8 @@ export interface Pulled {
 export interface Remote<T extends Pulled> {
   /** The source's address, as the user wrote it. */
   readonly address: string;
+  /** The path of the add-on directory in each tree; "" for its top. */
+  readonly folder: string;
   /** The server, for messages: `the registry`. */
   readonly server: string;
   /** Reads the keys for one check. */

@@ -18,6 +18,7 @@ export interface RegistryRemoteOptions extends RegistryOptions, PullOptions {}
 /** An OCI registry. Each check resolves the tag, verifies the signature, then downloads and unpacks the artifact. */
 export class RegistryRemote implements Remote<Unpacked> {
   readonly address: string;
+  readonly folder: string = "";
   readonly server: string = "the registry";
   readonly classify: typeof classify = classify;
   readonly unavailable: typeof unavailable = unavailable;

@@ -12,8 +12,12 @@ import { invalid } from "./manifest.ts";
  *
  * @throws KeelsonError InvalidArtifact
  */
-export function requireAddons(fileSystem: FileSystem, advice: Readonly<Record<"onPackage" | "onEmpty", string>>): void {
-  const { files } = scanDirectory(fileSystem, TREE_ROOT);
+export function requireAddons(
+  fileSystem: FileSystem,
+  advice: Readonly<Record<"onPackage" | "onEmpty", string>>,
+  root: string = TREE_ROOT,
+): void {
+  const { files } = scanDirectory(fileSystem, root);
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
   const top = files.get(DESCRIPTOR_FILE);

@@ -2,6 +2,7 @@ import { contentDigest, Interner } from "../../manifest/index.ts";
 import { FileTree, fileSystemOf, TREE_ROOT } from "../artifact/file-tree.ts";
 import { requireLocalPath } from "../artifact/reference.ts";
 import { withBundles } from "../bundles/with-bundles.ts";
+import { workingTreeOf } from "../git/working-tree.ts";
 import { loadDecrypted } from "../sops/load-decrypted.ts";
 import { digestOfFiles } from "./content.ts";
 import { FileError, type FileSystem, nodeFileSystem } from "./file-system.ts";
@@ -16,7 +17,7 @@ import { TimeLimit } from "./time-limit.ts";
  */
 export async function digestOfDirectory(root: string, scope: ScanScope, signal: AbortSignal): Promise<string> {
   requireLocalPath(root);
-  const files = await readFiles(withBundles(nodeFileSystem), { ...scope, root }, signal);
+  const files = await readFiles(withBundles(nodeFileSystem), { ...scope, root, boundary: workingTreeOf(root) }, signal);
   if (files.length === 0) throw new FileError("ENOENT", `${root}: there is no manifest in it (.yaml, .yml, .json)`);
   for (const [path, { digest, storedDigest = digest, problems }] of files)
     if (storedDigest.startsWith("!")) throw new FileError("EINVAL", `${root}/${path}: ${problems[0]?.message}`);

@@ -49,6 +49,7 @@ const CACHED_TIP = v.pipe(
 /** A Git repository. Each check resolves the ref. A new commit is fetched alone, verified, and its folder is read. */
 export class GitRemote implements Remote<PulledCommit> {
   readonly address: string;
+  readonly folder: string;
   readonly server: string = "the Git server";
   readonly unavailable: typeof unavailable = unavailable;
   readonly #options: GitRemoteOptions;
@@ -59,6 +60,7 @@ export class GitRemote implements Remote<PulledCommit> {
 
   constructor(options: GitRemoteOptions, warn: (message: string) => void) {
     this.address = options.reference.text;
+    this.folder = options.reference.folder;
     this.#options = options;
     this.#cache = new Cache(this.address, options, warn);
   }

@@ -11,8 +11,12 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import { descriptor } from "../../render/packages.case.ts";
 import { expectKept, signal } from "../artifact/artifact-source.case.ts";
+import { digestOfDirectory } from "../directory/read-digest.ts";
 import { configMap, names } from "../directory/source-fixture.case.ts";
+import { findPackages } from "../packages/find-packages.ts";
+import type { Source } from "../source.ts";
 import { LACKS_GIT, TestRepository } from "./repository.case.ts";
 
 const release = (name: string): Record<string, string> => ({ "addons/a.yaml": configMap(name) });
@@ -138,6 +142,61 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
     repository.push();
 
     expectKept(await source.load(signal), "more than 128 MiB");
+  });
+
+  /** A package whose base is outside the folder, and names a further base through a link. */
+  function withBase(): TestRepository {
+    const repository = new TestRepository();
+    symlinkSync("deep/common", join(repository.work, "linked"));
+    repository.commit({
+      "addons/site/keelson.yaml": descriptor({ kustomize: "." }),
+      "addons/site/kustomization.yaml": "resources: [../../base]\n",
+      "base/kustomization.yaml": "resources: [a.yaml, ../linked]\n",
+      "base/a.yaml": configMap("a"),
+      "base/unused.tgz": pointer,
+      "deep/common/kustomization.yml": "resources: [b.yaml]\n",
+      "deep/common/b.yaml": configMap("b"),
+    });
+    return repository;
+  }
+  const packageIn = async (source: Source) => findPackages(await source.load(signal))[0];
+
+  it("gives a kustomization the files of the commit that it names, as a checkout does", async () => {
+    const repository = withBase();
+    const source = repository.source();
+    const root = join(repository.work, "addons");
+    const found = await packageIn(source);
+    const shared = ["base/a.yaml", "base/kustomization.yaml", "linked/b.yaml", "linked/kustomization.yml"];
+    expect(found?.kind === "valid" && [...(found.tree?.keys() ?? [])].sort()).toEqual([
+      ...shared.map((path) => `../../${path}`),
+      "kustomization.yaml",
+    ]);
+    expect((await source.load(signal)).contentDigest).toBe(await digestOfDirectory(root, {}, signal));
+
+    repository.commit({ "base/unused.yaml": configMap("c") });
+    expect((await packageIn(source))?.input).toBe(found?.input);
+    repository.commit({ "deep/common/b.yaml": configMap("b", "2") });
+    expect(await packageIn(source)).toMatchObject({
+      kind: "valid",
+      input: expect.not.stringMatching(found?.input ?? ""),
+    });
+  });
+
+  it.each([
+    ['"base" is a submodule', submodule("base")],
+    ['"base/a.yaml" is a Git LFS pointer', files({ "base/a.yaml": pointer })],
+    ["is outside the source", files({ "base/kustomization.yaml": "resources: [../../artifact/../x.yaml]" })],
+    [
+      "_environments",
+      files({ "base/kustomization.yaml": "resources: [../_environments/a.yaml]", "_environments/a.yaml": "" }),
+    ],
+  ])("fails only the package if a shared path is refused with %s", async (message, change) => {
+    const repository = withBase();
+    change(repository);
+    const source = repository.source();
+
+    expect(await packageIn(source)).toMatchObject({ problems: [{ message: expect.stringContaining(message) }] });
+    expect((await source.load(signal)).failure).toBeUndefined();
   });
 
   it("caches one commit without its history, and trusts no damaged cache", async () => {

@@ -1,7 +1,9 @@
-import { FileTree, fileSystemOf, type Member, quote } from "../artifact/file-tree.ts";
+import { posix } from "node:path";
+import { type Content, FileTree, fileSystemOf, type Member, quote, TREE_ROOT } from "../artifact/file-tree.ts";
 import { invalid, LIMITS, tooLarge, tooManyEntries } from "../artifact/manifest.ts";
 import { requireAddons } from "../artifact/require-addons.ts";
 import type { ScratchFile } from "../artifact/scratch-file.ts";
+import { scanDirectory } from "../directory/scan.ts";
 import type { Workspace } from "./workspace.ts";
 
 /** A file, link or submodule of a commit. */
@@ -20,7 +22,8 @@ const MAX_POINTER_BYTES = 1024;
 const MAX_LINK_BYTES = 4096;
 
 /**
- * Copies the blobs of a commit's folder to `output`. Nothing is checked out, so `.gitattributes` has no effect.
+ * Copies the blobs of a commit's folder to `output`, and those outside it that its kustomizations refer to. The tree
+ * has their paths in the repository. Nothing is checked out, so `.gitattributes` has no effect.
  *
  * @throws KeelsonError InvalidArtifact if the folder is missing, incomplete, too large, or not an add-on directory
  */
@@ -37,24 +40,34 @@ export async function readFolder(
   const entries = all.filter(({ path }) => path.startsWith(prefix));
   if (entries.length === 0 && folder !== "")
     throw invalid(`it has no folder ${quote(folder)}: restore the folder, or correct the path after the //`);
-  if (entries.length > LIMITS.entries) throw tooManyEntries();
-  if (entries.reduce((sum, { size }) => sum + size, 0) > LIMITS.unpackedMiB << 20) throw tooLarge();
-  const submodule = entries.find(({ mode }) => mode === SUBMODULE);
-  if (submodule !== undefined)
-    throw invalid(`${quote(submodule.path)} is a submodule, which is not fetched: commit its files instead`);
-  const tree = new FileTree();
+  const [tree, root] = [new FileTree(), posix.join(TREE_ROOT, folder)];
+  const fileSystem = fileSystemOf(() => tree);
   for (const [{ path }, member] of await copyBlobs(workspace, entries, output)) {
-    if (isLfsPointer(member))
-      throw invalid(`${quote(path)} is a Git LFS pointer, whose content is not fetched: commit the file without LFS`);
-    tree.add(path.slice(prefix.length), member);
+    if (member.kind === "other") throw invalid(member.why);
+    tree.add(path, member);
   }
-  tree.requireLinksInside();
+  tree.requireLinksInside(folder);
   const advice = "name the directory of all add-ons after the //";
-  requireAddons(
-    fileSystemOf(() => tree),
-    { onPackage: advice, onEmpty: advice },
-  );
+  requireAddons(fileSystem, { onPackage: advice, onEmpty: advice }, root);
+  // Only a scan shows which other files the kustomizations name, and each of these may name more.
+  const others = new Map(all.flatMap((entry) => (entry.path.startsWith(prefix) ? [] : [[entry.path, entry]])));
+  while (others.size > 0) {
+    const named: Entry[] = [];
+    tree.onMissing = (path) => named.push(...takeEntry(others, path));
+    scanDirectory(fileSystem, root, { boundary: TREE_ROOT });
+    tree.onMissing = undefined;
+    if (named.length === 0) break;
+    for (const [{ path }, member] of await copyBlobs(workspace, named, output)) tree.add(path, member);
+  }
   return tree;
+}
+
+/** Removes the entry at `path` from `entries`, or the link or submodule above it, and returns it. */
+function takeEntry(entries: Map<string, Entry>, path: string): readonly Entry[] {
+  const entry = entries.get(path);
+  if (entry === undefined) return path.includes("/") ? takeEntry(entries, posix.dirname(path)) : [];
+  entries.delete(path);
+  return [entry];
 }
 
 async function listEntries(workspace: Workspace, commit: string): Promise<readonly Entry[]> {
@@ -73,27 +86,31 @@ async function copyBlobs(
   entries: readonly Entry[],
   output: ScratchFile,
 ): Promise<ReadonlyMap<Entry, Member>> {
+  if (entries.length > LIMITS.entries) throw tooManyEntries();
+  if (entries.reduce((sum, { size }) => sum + size, output.length) > LIMITS.unpackedMiB << 20) throw tooLarge();
   let end = output.length;
-  const input = [entries.map(({ id }) => `${id}\n`).join("")];
+  const input = [entries.map(({ id, mode }) => (mode === SUBMODULE ? "" : `${id}\n`)).join("")];
   await workspace.git(["cat-file", "--batch", "--buffer"], { input, onOutput: (chunk) => output.append(chunk) });
-  const members = new Map<Entry, Member>();
-  for (const entry of entries) {
-    const { id, size, mode } = entry;
+  const nextContent = ({ id, size, path }: Entry): Content => {
     const header = `${id} blob ${size}\n`;
-    if (output.read(end, header.length).toString() !== header) throw invalid(`${quote(entry.path)} is damaged`);
+    if (output.read(end, header.length).toString() !== header) throw invalid(`${quote(path)} is damaged`);
     const offset = end + header.length;
-    const read = (limit: number): Buffer => output.read(offset, Math.min(size, limit));
-    const content = { size, digest: id, read };
-    members.set(
-      entry,
-      mode === LINK ? { kind: "link", target: read(MAX_LINK_BYTES).toString() } : { kind: "file", content },
-    );
     end = offset + size + 1;
-  }
-  return members;
+    return { size, digest: id, read: (limit) => output.read(offset, Math.min(size, limit)) };
+  };
+  return new Map(
+    entries.map((entry) => [entry, memberOf(entry, entry.mode === SUBMODULE ? undefined : nextContent(entry))]),
+  );
 }
 
-function isLfsPointer(member: Member): boolean {
-  if (member.kind !== "file" || member.content.size > MAX_POINTER_BYTES) return false;
-  return LFS_POINTER.test(Buffer.from(member.content.read(MAX_POINTER_BYTES)).toString());
+function memberOf({ mode, path }: Entry, content: Content | undefined): Member {
+  if (content === undefined)
+    return { kind: "other", why: `${quote(path)} is a submodule, which is not fetched: commit its files instead` };
+  const text = (limit: number): string => Buffer.from(content.read(limit)).toString();
+  if (mode === LINK) return { kind: "link", target: text(MAX_LINK_BYTES) };
+  if (content.size > MAX_POINTER_BYTES || !LFS_POINTER.test(text(MAX_POINTER_BYTES))) return { kind: "file", content };
+  return {
+    kind: "other",
+    why: `${quote(path)} is a Git LFS pointer, whose content is not fetched: commit the file without LFS`,
+  };
 }
