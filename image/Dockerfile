@@ -39,9 +39,10 @@ COPY --from=roots /programs /
 
 FROM programs AS sops
 COPY --from=roots /sops /
+COPY --from=roots /git /
 
-# The keelson image plus sops. This stage does not start FROM keelson, so that the sops layer stays identical across Keelson
-# versions.
+# The keelson image plus sops, git and ssh. This stage does not start FROM keelson, so that their layers stay identical
+# across Keelson versions.
 FROM sops AS keelson-sops
 COPY --from=roots /keelson /
 ARG VERSION

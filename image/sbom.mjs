@@ -153,7 +153,9 @@ function writeListsOfImages() {
   // The packages that are only in the shell layer.
   const ofShell = readdirSync(join(target, "shell/var/lib/dpkg/status.d"));
   const withoutShell = parts.filter(({ name }) => !ofShell.includes(name));
-  const [programs, sops] = ["programs", "sops"].map((layer) => programPackages(join(target, layer)));
+  const programs = programPackages(join(target, "programs"));
+  const git = readdirSync(join(packages, "git")).map((file) => debianPackage(join(packages, "git", file)));
+  const sops = [...programPackages(join(target, "sops")), ...git];
   writeList("keelson", place("sbom", "keelson"), [...withoutShell, ...programs].sort(byName));
   writeList("keelson-sops", place("sbom-sops", "keelson-sops"), [...withoutShell, ...programs, ...sops].sort(byName));
   writeList("kube-addon-manager", place("shell", "kube-addon-manager"), parts);

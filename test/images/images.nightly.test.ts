@@ -156,6 +156,20 @@ describe.skipIf(reason !== undefined)(`the images (${reason ?? "built here"})`, 
       expect(existsSync(join(image.root, "opt/kube-addons-main.sh"))).toBe(true);
     });
 
+    it("have git and ssh with all their libraries in keelson-sops, and no shell", async ({ skip }) => {
+      builtHere(skip);
+      if (readdirSync(join((await mustRun("image/packages", [name])).trim(), "git")).length === 0 && name !== "amd64")
+        skip(`${name} has no git: packages are not served`);
+      const image = await container("keelson-sops", architecture);
+      await mustRun("mknod", ["--mode=666", join(image.root, "dev/null"), "c", "1", "3"]);
+
+      expect((await runIn(image, ["/usr/bin/git", "version"])).stdout).toMatch(/^git version 2\./);
+      expect((await runIn(image, ["/usr/lib/git-core/git-remote-https"])).stderr).toContain("usage: git remote-curl");
+      expect((await runIn(image, ["/usr/bin/ssh", "-V"])).stderr).toMatch(/^OpenSSH_/);
+      expect((await runIn(image, ["/usr/bin/ssh-keygen", "-?"])).stderr).toContain("usage: ssh-keygen");
+      expect(existsSync(join(image.root, "usr/bin/sh"))).toBe(false);
+    });
+
     it("are listed in the index, are small, and have no root user or shell", async ({ skip }) => {
       builtHere(skip);
       const image = await container("keelson", architecture);
