@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { connect, createServer as createTcpServer, type Socket } from "node:net";
 import { join } from "node:path";
@@ -10,6 +11,7 @@ import { expectKept, signal, status } from "../../src/source/artifact/artifact-s
 import { configMap, names } from "../../src/source/directory/source-fixture.case.ts";
 import { LACKS_GIT, LACKS_SSHD, TestRepository } from "../../src/source/git/repository.case.ts";
 import { createLoopbackCertificate } from "../control-plane/certificate.ts";
+import { itNightly } from "../it-nightly.ts";
 
 const FILES = { "addons/a.yaml": configMap("old") };
 const username = "robot";
@@ -117,6 +119,19 @@ describe.skipIf(LACKS_GIT)("a Git source over HTTP", () => {
     repository.intercept = undefined;
     expect(names(await source.load(signal))).toEqual(["new"]);
   });
+});
+
+itNightly("rejects a commit whose download is too large", async () => {
+  const repository = new TestRepository();
+  repository.commit(FILES);
+  const source = repository.source();
+  await source.load(signal);
+  repository.git("config", "--global", "core.compression", "0");
+
+  repository.commit({ noise: randomBytes(257 << 20) });
+
+  expectKept(await source.load(signal), "larger than 256 MiB");
+  expect(readdirSync(join(repository.home, "state"))).toEqual(["artifact"]);
 });
 
 describe.skipIf(LACKS_SSHD)("a Git source over SSH", () => {

@@ -3,7 +3,7 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { SETTINGS } from "../../src/config/index.ts";
+import { loadSettings, SETTINGS } from "../../src/config/index.ts";
 import { loadText, type ManifestObject } from "../../src/manifest/index.ts";
 import { parseJson } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
@@ -151,6 +151,44 @@ describe.skipIf(helm.kind === "missing")("the values of the add-on manager's cha
     ["--set=apiServer.host=a.test", "apiServer.host needs hostNetwork"],
   ])("reject %s, which would have no effect", (value, message) => {
     expect(errorOf(value)).toContain(message);
+  });
+
+  it.each([
+    ["git.reference=git+https://user:token@a.test/r.git", "put credentials in git.secret"],
+    ["git.reference=git+ssh://git@a.test/r.git", "needs git.secret"],
+    ["git.reference=git+https://a.test/r.git,artifact.reference=oci://a.test/r", "keep one of them"],
+    ["git.reference=git+https://a.test/r.git,git.verifyKeys=key.pub", "--set-file"],
+    ["git.verifyKeys=ssh-ed25519 AAAA", "need git.reference"],
+  ])("reject %s", (values, message) => {
+    expect(errorOf(`--set=${values}`)).toContain(message);
+  });
+
+  it.each([
+    ["https://a.test", { gitPasswordFile: "/etc/keelson/git/password" }],
+    ["ssh://git@a.test:22", { gitSshKey: "/etc/keelson/git/identity", gitKnownHosts: "/etc/keelson/git/known_hosts" }],
+  ])("give the daemon the settings and files for git+%s", (server, credentials) => {
+    const addonPath = `git+${server}/r.git//a?ref=main`;
+    const values = `--set=git.reference=${addonPath},git.secret=login,git.ca=PEM,git.verifyKeys=ssh-ed25519 AAAA`;
+
+    const objects = byIdentity(template("charts/keelson", "ops", values));
+
+    const pod = JSON.parse(JSON.stringify(objects.get("Deployment ops keelson"))).spec.template.spec;
+    const [{ args, volumeMounts }] = pod.containers;
+    const flags = new Map<string, string>(args.map((arg: string) => arg.split(/=(.*)/)));
+    expect(loadSettings({ command: "run", flags, environment: {}, facts: { hostname: "a", home: "/" } })).toMatchObject(
+      {
+        addonPath,
+        gitCa: "/etc/keelson/trust/git-ca.crt",
+        verifyKeys: ["/etc/keelson/trust/git-signers"],
+        ...credentials,
+      },
+    );
+    for (const name of ["git", "trust"])
+      expect(volumeMounts).toContainEqual({ name, mountPath: `/etc/keelson/${name}`, readOnly: true });
+    expect(pod.volumes).toContainEqual({ name: "git", secret: { secretName: "login", optional: true } });
+    expect(objects.get("ConfigMap ops keelson-trust")).toMatchObject({
+      data: { "git-ca.crt": "PEM", "git-signers": "ssh-ed25519 AAAA" },
+    });
   });
 
   it("let the host network's Pods run on any node if they name the API server", () => {

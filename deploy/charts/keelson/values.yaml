@@ -28,6 +28,16 @@ env: []
 # If the map is empty, create that ConfigMap yourself.
 addons: {}
 addonsConfigMap: keelson-addons
+# -- Read the add-ons from Git instead of `addonsConfigMap` (docs/reference/git.md). Requires the image keelson-sops.
+git:
+  # -- git+https://HOST/REPOSITORY.git//FOLDER?ref=BRANCH, or git+ssh://git@HOST/REPOSITORY.git//FOLDER?ref=BRANCH.
+  reference: ""
+  # -- A Secret with `password` and optionally `username` for HTTPS, or with `identity` and `known_hosts` for SSH.
+  secret: ""
+  # -- SSH public keys, one per line. If set, the commit must be signed with one of these keys.
+  verifyKeys: ""
+  # -- CA certificates in PEM format, for the Git server.
+  ca: ""
 # -- Read the add-ons from an OCI artifact instead of `addonsConfigMap` (docs/guides/delivery.md).
 artifact:
   # -- oci://HOST/REPOSITORY:TAG, or oci://HOST/REPOSITORY@sha256:DIGEST.

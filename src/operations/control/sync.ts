@@ -3,7 +3,7 @@ import type { Settings } from "../../config/index.ts";
 import { namesOf, requestSync, type SyncResult } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
-import { status } from "../status/status.ts";
+import { readStatus, status } from "../status/status.ts";
 
 /** The result of `keelson sync`. */
 export interface SyncReport extends Pick<SyncResult, "artifact"> {
@@ -17,14 +17,15 @@ export interface SyncReport extends Pick<SyncResult, "artifact"> {
  * @throws KeelsonError if no daemon runs, or if the source is unavailable or rejected
  */
 export async function sync(settings: Settings, timeoutMs: number, io: OperationIo): Promise<SyncReport> {
-  const { path, leader, daemon } = await status(settings, io);
+  const { path, leader } = await withClient(settings, io, (client) => readStatus(client, settings, io));
   if (leader === undefined) throw new KeelsonError("Refused", "no daemon manages these add-ons: use keelson apply");
   const end = withTimeout(io.signal, timeoutMs);
   io.progress("waiting for the leader");
   const { artifact, failure } = await withClient(settings, io, (client) =>
     requestSync({ client, clock: systemClock, names: namesOf(settings.set) }, end),
-  ).catch((error: unknown) => {
+  ).catch(async (error: unknown) => {
     if (!end.aborted || io.signal.aborted || !isKeelsonError(error)) throw error;
+    const { daemon } = await status(settings, io);
     const why = daemon.state === "stopped" ? daemon.message : "its source is slow, or its release has no keelson sync";
     throw new KeelsonError("Timeout", `the leader has not checked ${path} within ${timeoutMs / 1000} s: ${why}`);
   });

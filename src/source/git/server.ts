@@ -39,6 +39,7 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
   ],
   [/certificate/i, "for a private CA, pass its certificate with --git-ca"],
   [/error: 30\d/, "the server redirects: use the repository's current address, which may end in .git"],
+  [/cannot exec 'ssh /, "in an image without a shell, set --git-ssh-key and --git-known-hosts"],
   [/cannot run ssh|ssh: (?:command )?not found/, "install ssh on PATH, or use the image keelson-sops"],
 ];
 

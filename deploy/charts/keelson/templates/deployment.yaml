@@ -1,11 +1,13 @@
 {{- /* After `helm upgrade --reuse-values`, values that are newer than the release are missing. */ -}}
 {{- $artifact := .Values.artifact | default dict -}}
+{{- $git := .Values.git | default dict -}}
 {{- $sops := .Values.sops | default dict -}}
 {{- $apiServer := .Values.apiServer | default dict -}}
 {{- $needsAddress := and .Values.hostNetwork (not .Values.kubeconfigSecret) -}}
 {{- $probe := "scheme: HTTPS" -}}
 {{- if .Values.hostNetwork }}{{ $probe = "host: 127.0.0.1" }}{{ end -}}
 {{- include "keelson.checkDelivery" . -}}
+{{- include "keelson.checkGit" . -}}
 {{- include "keelson.checkHostNetwork" . -}}
 apiVersion: apps/v1
 kind: Deployment
@@ -46,6 +48,10 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       priorityClassName: {{ .Values.priorityClassName }}
+      {{- if $git.reference }}
+      # Lets the pause container reap the processes that a failing git leaves behind.
+      shareProcessNamespace: true
+      {{- end }}
       {{- if .Values.hostNetwork }}
       hostNetwork: true
       dnsPolicy: Default
@@ -93,7 +99,9 @@ spec:
           args:
             - run
             - --leader-elect={{ .Values.leaderElect }}
-            {{- if $artifact.reference }}
+            {{- if $git.reference }}
+            {{- include "keelson.gitArgs" $git | nindent 12 }}
+            {{- else if $artifact.reference }}
             - {{ printf "--addon-path=%s" $artifact.reference | quote }}
             {{- else }}
             - --addon-path=/etc/keelson/addons
@@ -134,7 +142,7 @@ spec:
             {{- range .Values.args }}
             - {{ . | quote }}
             {{- end }}
-          {{- if or .Values.env $sops.ageKeySecret $needsAddress }}
+          {{- if or .Values.env $sops.ageKeySecret $git.secret $needsAddress }}
           env:
             {{- if $needsAddress }}
             - name: KUBERNETES_SERVICE_HOST
@@ -147,6 +155,10 @@ spec:
             {{- end }}
             {{- if $sops.ageKeySecret }}
             - {name: SOPS_AGE_KEY_FILE, value: /etc/keelson/sops/keys.txt}
+            {{- end }}
+            {{- with $git.secret }}
+            - name: KEELSON_GIT_USERNAME
+              valueFrom: {secretKeyRef: {name: {{ quote . }}, key: username, optional: true}}
             {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
@@ -185,7 +197,7 @@ spec:
               mountPath: /etc/keelson/overrides
               readOnly: true
             {{- end }}
-            {{- if or $artifact.verifyKeys $artifact.ca }}
+            {{- if or $artifact.verifyKeys $artifact.ca $git.verifyKeys $git.ca }}
             - {name: trust, mountPath: /etc/keelson/trust, readOnly: true}
             {{- end }}
             {{- if $artifact.pullSecret }}
@@ -193,6 +205,9 @@ spec:
             {{- end }}
             {{- if $sops.ageKeySecret }}
             - {name: sops, mountPath: /etc/keelson/sops, readOnly: true}
+            {{- end }}
+            {{- if $git.secret }}
+            - {name: git, mountPath: /etc/keelson/git, readOnly: true}
             {{- end }}
             - name: state
               mountPath: /var/lib/keelson
@@ -228,13 +243,17 @@ spec:
         - name: overrides
           configMap: {name: {{ . | quote }}}
         {{- end }}
-        {{- if or $artifact.verifyKeys $artifact.ca }}
+        {{- if or $artifact.verifyKeys $artifact.ca $git.verifyKeys $git.ca }}
         - name: trust
           configMap: {name: {{ include "keelson.name" . }}-trust}
         {{- end }}
         {{- /* Optional, so that a Pod without its Secret still starts, reports the error and reverts drift. */}}
         {{- with $artifact.pullSecret }}
         - name: registry
+          secret: {secretName: {{ . | quote }}, optional: true}
+        {{- end }}
+        {{- with $git.secret }}
+        - name: git
           secret: {secretName: {{ . | quote }}, optional: true}
         {{- end }}
         {{- with $sops.ageKeySecret }}

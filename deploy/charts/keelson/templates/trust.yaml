@@ -1,5 +1,6 @@
 {{- $artifact := .Values.artifact | default dict }}
-{{- if or $artifact.verifyKeys $artifact.ca }}
+{{- $git := .Values.git | default dict }}
+{{- if or $artifact.verifyKeys $artifact.ca $git.verifyKeys $git.ca }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,6 +11,12 @@ metadata:
 data:
   {{- with $artifact.verifyKeys }}
   cosign.pub: {{ . | quote }}
+  {{- end }}
+  {{- with $git.verifyKeys }}
+  git-signers: {{ . | quote }}
+  {{- end }}
+  {{- with $git.ca }}
+  git-ca.crt: {{ . | quote }}
   {{- end }}
   {{- with $artifact.ca }}
   ca.crt: {{ . | quote }}
