@@ -53,6 +53,8 @@ export interface RemovalPolicy {
    * but must not be pruned.
    */
   readonly isHook?: ((ref: ObjectRef) => boolean) | undefined;
+  /** The whole package is being removed, and its descriptor has asked for a confirmation of that. */
+  readonly needsConfirmation?: boolean | undefined;
   readonly hold?: RemovalHold | undefined;
   readonly wait?: RemovalWait | undefined;
 }

@@ -24,6 +24,8 @@ export interface PackageRecord<R = Render> {
   readonly attempts?: readonly Attempt[] | undefined;
   /** The package is `Unmanaged`, so its objects are being orphaned. This continues even if the package's folder is removed. */
   readonly isOrphaning?: boolean | undefined;
+  /** The package's `keelson.yaml` has `keelson.dev/prune: confirm`, or had it when the package was removed. */
+  readonly confirmsRemoval?: boolean | undefined;
   /**
    * The package was uninstalled. An uninstall keeps volumes, and their data may need the chart's generated passwords. Those
    * passwords are in `active`, so `active` is kept too.

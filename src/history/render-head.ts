@@ -97,6 +97,7 @@ const HEAD: v.GenericSchema<string, Head> = v.pipe(
       v.array(v.object({ at: v.number(), chart: v.optional(CHART), failure: v.optional(v.string()) })),
     ),
     isOrphaning: FLAG,
+    confirmsRemoval: FLAG,
     isUninstalled: FLAG,
     owesCleanup: FLAG,
     leftPasswords: v.optional(TEXTS),

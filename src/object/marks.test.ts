@@ -6,6 +6,8 @@ describe("mistypedMarks", () => {
   it.each([
     ["annotations", "keelson.dev/prune", "Disabled", "keelson.dev/prune: disabled"],
     ["annotations", "keelson.dev/prune", "false", "keelson.dev/prune: disabled"],
+    ["annotations", "keelson.dev/prune", "Confirmed", "keelson.dev/prune: confirm"],
+    ["labels", "keelson.dev/prune", "confirm", "keelson.dev/prune: confirm"],
     ["annotations", "keelson.io/prune", "disabled", "keelson.dev/prune: disabled"],
     ["annotations", "keelson/prune", "disabled", "keelson.dev/prune: disabled"],
     ["annotations", "keelson.dev/keep", "true", "keelson.dev/prune: disabled"],

@@ -15,6 +15,7 @@ import {
   KEELSON_PREFIX,
   PACKAGE_LABEL,
   PRUNE_ANNOTATION,
+  PRUNE_CONFIRM,
   RECREATE_ANNOTATION,
   ROLLBACK_AFTER_ANNOTATION,
   SET_LABEL,
@@ -23,7 +24,7 @@ import {
 /** Helm's annotation: the value `keep` has the same effect as `keelson.dev/prune: disabled`. */
 const RESOURCE_POLICY = "helm.sh/resource-policy";
 
-/** Maps each annotation that users write to its only valid value, or to undefined if any text is valid. */
+/** Maps each annotation that users write to the value that turns it on, or to undefined if any text is valid. */
 const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
   [PRUNE_ANNOTATION, "disabled"],
   [RECREATE_ANNOTATION, "allowed"],
@@ -79,8 +80,9 @@ const FLUX_PRUNE = "kustomize.toolkit.fluxcd.io/prune";
 const ARGO_OPTIONS = "argocd.argoproj.io/sync-options";
 const ARGO_PROTECTION = /^(?:Prune|Delete)=(?:false|confirm)$/i;
 
-/** The label or annotation by which an object asks for a confirmation before it is pruned: Flux's or Argo CD's. */
+/** The label or annotation by which an object asks for a confirmation before it is pruned: Keelson's, Flux's or Argo CD's. */
 export function confirmationMark({ annotations, labels }: Marks): ConfirmationMark | undefined {
+  if (annotations?.[PRUNE_ANNOTATION] === PRUNE_CONFIRM) return { key: PRUNE_ANNOTATION, value: PRUNE_CONFIRM };
   // Flux also reads a label, and ignores the case of the value.
   if ([annotations, labels].some((each) => each?.[FLUX_PRUNE]?.toLowerCase() === "disabled"))
     return { key: FLUX_PRUNE, value: "disabled" };
@@ -121,12 +123,19 @@ export function mistypedMarks(metadata: unknown): readonly MistypedMark[] {
 function mistakeIn(field: "annotations" | "labels", key: string, value: string): string | undefined {
   const rule = key === READY_WHEN_ANNOTATION ? parseReadyWhen(value) : undefined;
   if (rule?.kind === "invalid") return `annotation ${key}: ${JSON.stringify(value)} is never met: ${rule.why}`;
-  if (field === "annotations" && USER_ANNOTATIONS.has(key) && isValid(key, value)) return undefined;
+  if (
+    field === "annotations" &&
+    USER_ANNOTATIONS.has(key) &&
+    (isValid(key, value) || (key === PRUNE_ANNOTATION && value === PRUNE_CONFIRM))
+  )
+    return undefined;
   const lower = key.trim().toLowerCase();
   const meant = [...USER_ANNOTATIONS.keys()].find(
     (known) => editDistance(lower, known) <= 3 || lower.endsWith(known.slice(known.indexOf("/"))),
   );
   const written = `${field === "labels" ? "label" : "annotation"} ${key}: ${JSON.stringify(value)} has no effect`;
+  if (meant === PRUNE_ANNOTATION && editDistance(value.trim().toLowerCase(), PRUNE_CONFIRM) <= 2)
+    return `${written}: did you mean the annotation ${meant}: ${PRUNE_CONFIRM}?`;
   if (meant !== undefined)
     return `${written}: did you mean the annotation ${meant}: ${USER_ANNOTATIONS.get(meant) ?? value}?`;
   if (!lower.startsWith(KEELSON_PREFIX)) return undefined;

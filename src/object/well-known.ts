@@ -12,8 +12,10 @@ export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
 export const APPLIED_ANNOTATION = "keelson.dev/applied";
 /** Annotation: `true` on an object that already existed in the cluster before it was added to an add-on's manifests. */
 export const ADOPTED_ANNOTATION = "keelson.dev/adopted";
-/** Annotation: `disabled` keeps an object from being pruned. */
+/** Annotation: `disabled` keeps an object from being pruned. See also {@link PRUNE_CONFIRM}. */
 export const PRUNE_ANNOTATION = "keelson.dev/prune";
+/** The value of `keelson.dev/prune` with which the removal of an object, or of a whole package, needs a confirmation. */
+export const PRUNE_CONFIRM = "confirm";
 /** Annotation in a manifest: `allowed` lets Keelson delete and recreate the object if an immutable field changes. */
 export const RECREATE_ANNOTATION = "keelson.dev/recreate";
 /**

@@ -121,8 +121,9 @@ export interface PlanReport {
   /**
    * Warnings about upgrades that automatic rollback would not protect, and about stuck StatefulSet Pods. Also warns of
    * charts that may render more objects once this plan has added an API. Absent if there are no warnings.
+   * A `critical` one is about the deletion of the nodes' network, and is printed first.
    */
-  readonly warnings?: readonly { readonly addon: string; readonly message: string }[];
+  readonly warnings?: readonly { readonly addon: string; readonly message: string; readonly critical?: boolean }[];
 }
 
 /** One field manager of a live object, and its fields. */

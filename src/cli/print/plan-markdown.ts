@@ -4,7 +4,7 @@ import type { PlanReport, StepReport } from "../../operations/index.ts";
 import { formatTable, joinSections } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";
 import { printPins } from "./hold.ts";
-import { type PlanView, printPlanNotes, printSteps } from "./plan.ts";
+import { type PlanView, printPlanNotes, printSteps, printWarnings } from "./plan.ts";
 import { groupsOf, type PlanGroup } from "./plan-groups.ts";
 import { describeGroup, describeTotals, printPlanSummary } from "./plan-summary.ts";
 import { createPaint } from "./report.ts";
@@ -56,6 +56,7 @@ export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isW
   const { maxBytes = MAX_COMMENT_BYTES, isSummary = false } = view;
   const groups = groupsOf(report);
   const visible = joinSections([
+    printWarnings(report, PLAIN, true),
     formatTable(clusterRows(report)),
     printPins(report, PLAIN),
     printPlanSummary(groups, PLAIN, true),

@@ -38,6 +38,7 @@ export interface PlanView {
 export function printPlan(report: PlanReport, paint: Paint, view: PlanView = { isWhole: false }): string {
   const groups = groupsOf(report);
   return joinSections([
+    printWarnings(report, paint, true),
     formatTable(clusterRows(report)),
     printPins(report, paint),
     printPlanSummary(groups, paint, view.isSummary),
@@ -65,9 +66,14 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
   ]);
 }
 
-function printWarnings({ warnings = [] }: PlanReport, paint: Paint): string {
+/** Prints either the critical warnings, with which a plan begins, or the others. */
+export function printWarnings({ warnings = [] }: PlanReport, paint: Paint, isCritical = false): string {
   return warnings
-    .map(({ addon, message }) => `${paint.warned("Warning:")} ${escapeControls(`${addon}: ${message}`)}\n`)
+    .filter(({ critical = false }) => critical === isCritical)
+    .map(
+      ({ addon, message }) =>
+        `${paint.warned("Warning:")} ${escapeControls(addon === "" ? message : `${addon}: ${message}`)}\n`,
+    )
     .join("");
 }
 

@@ -1,7 +1,7 @@
 // The fifth group of prune rules: may Keelson delete the object now, without a confirmation?
 
 import { addonOfFile } from "../../manifest/index.ts";
-import { holdsData } from "../../object/index.ts";
+import { holdsData, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../../object/index.ts";
 import { describePause } from "../step.ts";
 import type { Batch, PruneFacts, Rule } from "./facts.ts";
 import { type Finding, type Found, isBrief, isHolding } from "./finding.ts";
@@ -34,11 +34,14 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "prune-confirm",
     doc: [
-      "It has Flux's `kustomize.toolkit.fluxcd.io/prune: disabled`, or Argo CD's sync option `Prune` or `Delete` with the value `false` or `confirm`.",
+      "It has `keelson.dev/prune: confirm`, or its package's descriptor has, and the whole package is [removed](#asking-for-a-confirmation). Or it has Flux's `kustomize.toolkit.fluxcd.io/prune: disabled`, or Argo CD's sync option `Prune` or `Delete` with the value `false` or `confirm`.",
       "needs confirmation",
     ],
-    find: ({ live: { confirmationMark: mark } }) =>
-      mark === undefined ? undefined : { effect: "confirm", message: `it is marked ${mark.key}: ${mark.value}` },
+    find: ({ live: { confirmationMark: mark }, addon, policy }) => {
+      if (policy.needsConfirmation === true)
+        return { effect: "confirm", message: `package ${addon} is marked ${PRUNE_ANNOTATION}: ${PRUNE_CONFIRM}` };
+      return mark === undefined ? undefined : { effect: "confirm", message: `it is marked ${mark.key}: ${mark.value}` };
+    },
   },
   {
     name: "paused",

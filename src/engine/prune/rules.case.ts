@@ -181,13 +181,6 @@ export const rows: readonly Row[] = [
     live: { mistypedMark: "Disabled" },
   },
   {
-    row: "it asks for a confirmation",
-    filter: "prune-confirm",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { confirmationMark: { key: "argocd.argoproj.io/sync-options", value: "Prune=false" } },
-  },
-  {
     row: "it holds what is not ours",
     filter: "holds-others",
     verdict: "keep",
@@ -277,5 +270,12 @@ export const rows: readonly Row[] = [
     isConfirmable: true,
     live: { package: "p", ref: live({}).ref },
     context: { policies: { of: () => ({ hold: { reason: "hooks" } }) } },
+  },
+  {
+    row: "it asks for a confirmation",
+    filter: "prune-confirm",
+    verdict: "keep",
+    isConfirmable: true,
+    live: { confirmationMark: { key: "argocd.argoproj.io/sync-options", value: "Prune=false" } },
   },
 ];

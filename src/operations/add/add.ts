@@ -23,6 +23,7 @@ import {
   originIn,
   writePackage,
 } from "./package.ts";
+import { markNewPackage } from "./prune-mark.ts";
 
 /**
  * Runs `keelson add`: copies files into a package's folder, and creates or updates its `keelson.yaml`. Everything is
@@ -46,6 +47,7 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
       environment === undefined
         ? writePackage(folder, content, options)
         : writeForEnvironment({ root, folder, environment }, content, options);
+    await markNewPackage(report, settings, io);
     const chartsOf = (variant: Variant): readonly string[] => filesNamedBy(variant, name).filter(isChart);
     const others = variants.filter((each) => each.environment !== environment && chartsOf(each).length > 0);
     const pinned = others.flatMap((each) =>

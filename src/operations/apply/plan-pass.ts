@@ -18,6 +18,7 @@ import type { PlanReport } from "../reports.ts";
 import { removedAddons } from "../status/removed-addons.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { desiredDigest } from "./bound-plan.ts";
+import { networkWarnings } from "./network-warnings.ts";
 import {
   missingDirectory,
   type OpenLoop,
@@ -43,7 +44,10 @@ export async function planPass(
   }
   const { opened, client, daemon } = await openPrediction(ports, { ...options, inputs }, signal);
   const planned = await reportPlan(opened, options, { client, signal });
-  const warnings = await planWarnings(opened.parts, planned.steps, signal);
+  const warnings = [
+    ...(await networkWarnings(client, planned.steps, signal)),
+    ...(await planWarnings(opened.parts, planned.steps, signal)),
+  ];
   const report = {
     ...planned,
     ...(warnings.length > 0 && { warnings }),

@@ -35,6 +35,7 @@ const INVALID = [
   [descriptor({ chart, mode: "reconcile" }), "must be Reconcile"],
   [descriptor({ chart }, "--help"), "lower-case"],
   [descriptor({ chart }, "a".repeat(54)), "at most 53"],
+  [descriptor({ chart }).replace('"name"', '"annotations": {"keelson.dev/prune": "Confirm"}, $&'), "must be confirm"],
   [descriptor({ chart }).replace('"name"', '"annotations": {"keelson.dev/prune": "disabled"}, $&'), "has no effect"],
 ] as const;
 

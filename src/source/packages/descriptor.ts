@@ -10,6 +10,8 @@ import {
   isMaskAnnotation,
   type JsonObject,
   memoizeByText,
+  PRUNE_ANNOTATION,
+  PRUNE_CONFIRM,
   ROLLBACK_AFTER_ANNOTATION,
 } from "../../object/index.ts";
 import { referenceFields, type ValuesReference } from "../values-from/reference.ts";
@@ -115,14 +117,18 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
 /** A package name has at most 53 characters, which is Helm's limit for release names. */
 const NAME = label(53);
 /** The Keelson annotations that apply to a whole package. */
-export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION];
+export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [
+  AFTER_ANNOTATION,
+  ROLLBACK_AFTER_ANNOTATION,
+  PRUNE_ANNOTATION,
+];
 
 /**
  * A schema for a descriptor's labels or annotations. It rejects `keelson.dev/` keys that are not in `allowed`. Otherwise a
  * mistyped or misplaced key, such as one for a dependency or for prune protection, would be silently ignored.
  */
 function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
-  const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(" and ")}: remove it, or add it to objects with spec.patches`;
+  const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(", ")}: remove it, or add it to objects with spec.patches`;
   const key = v.pipe(
     v.string(),
     v.check((each) => !each.startsWith("keelson.dev/") || allowed.includes(each) || isMaskAnnotation(each), message),
@@ -138,6 +144,19 @@ function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Rec
     ),
   );
 }
+
+const ANNOTATIONS = v.optional(
+  v.pipe(
+    v.unwrap(texts(DESCRIPTOR_ANNOTATIONS)),
+    v.forward(
+      v.check(
+        (all: Record<string, string>) => (all[PRUNE_ANNOTATION] ?? PRUNE_CONFIRM) === PRUNE_CONFIRM,
+        `must be ${PRUNE_CONFIRM}: any other value has no effect on a descriptor; add disabled to objects with spec.patches`,
+      ),
+      [PRUNE_ANNOTATION],
+    ),
+  ),
+);
 
 const TEXT = v.string("must be text: quote it");
 const OPTIONAL_TEXT = v.exactOptional(TEXT);
@@ -218,7 +237,7 @@ const SCHEMA = mapping({
     name: NAME,
     namespace: v.optional(label(63), "kube-system"),
     labels: texts([]),
-    annotations: texts(DESCRIPTOR_ANNOTATIONS),
+    annotations: ANNOTATIONS,
   }),
   spec: SPEC,
 });

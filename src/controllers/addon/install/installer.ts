@@ -19,6 +19,7 @@ import {
   type PackageStep,
 } from "./next-step.ts";
 import { describeHook, type PackageState } from "./package-view.ts";
+import { withPruneMark } from "./prune-mark.ts";
 import { keepingAlias, needsMasking, synced } from "./record-sync.ts";
 import { isRemoval, isSkipped, latestOf, newRun, uninstalled } from "./records.ts";
 import { returnedRecord } from "./returned-record.ts";
@@ -266,7 +267,7 @@ export class Installer {
       overridden,
       now: clock.now(),
     };
-    const record = changed && withHistory(changed, this.#record, context);
+    const record = changed && withPruneMark(withHistory(changed, this.#record, context), situation());
     this.#preview = undefined;
     this.#isSaving = true;
     try {

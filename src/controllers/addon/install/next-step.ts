@@ -6,6 +6,7 @@ import { inputKey } from "../versions/digests.ts";
 import { isOutdated } from "./capabilities.ts";
 import type { LiveObjects } from "./live-objects.ts";
 import { passwordsOf } from "./passwords.ts";
+import { withPruneMark } from "./prune-mark.ts";
 import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
 import { hasHooks, isFromProgram, isRemoval, isSkipped, latestOf } from "./records.ts";
 
@@ -139,6 +140,7 @@ export function needsSync(record: PackageRecord, situation: Situation): boolean 
     return false;
   if (record.isRestored === true) return false;
   if (record.isOrphaning === true || isBehind(active, found) || isBehind(next, found)) return true;
+  if (withPruneMark(record, { found, isFollowing }) !== record) return true;
   if (latest.input === found.input && lacksAlias(record, found)) return true;
   if (needsNamespaceCheck(record, situation)) return true;
   const lacksUid =

@@ -27,6 +27,7 @@ import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
 import { droppedAfterPause, type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
 import { activeKinds, holdOf, installedBy, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
 import type { ProgramRenders } from "./program-renders.ts";
+import { confirmsRemoval } from "./prune-mark.ts";
 import { hasLegacyRender, withAlias } from "./record-sync.ts";
 import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
 
@@ -219,6 +220,7 @@ export class Packages {
           : { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" },
       passwordsOf: (name) => keptPasswords(this.#stateOf(name)),
       isOrphaned: (name) => isOrphaned(this.#installers.get(name)?.record ?? {}, this.#situationOf(name)),
+      confirmsRemoval: (name) => confirmsRemoval(this.#installers.get(name)?.record ?? {}, this.#situationOf(name)),
       isUninstalled: (name) => this.#installers.get(name)?.record.isUninstalled === true,
       removedKinds: () => this.removed.flatMap((name) => activeKinds(this.#installers.get(name)?.record)),
     };

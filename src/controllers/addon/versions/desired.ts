@@ -31,6 +31,8 @@ export interface RemovalGuards {
   holdOf(name: string): RemovalHold | undefined;
   /** Whether a package has `spec.mode: Unmanaged`, or had it when it was removed from the source. */
   isOrphaned(name: string): boolean;
+  /** Whether a package has `keelson.dev/prune: confirm`, or had it when it was removed from the source. */
+  confirmsRemoval?(name: string): boolean;
   isUninstalled?(name: string): boolean;
   /**
    * The kinds in the stored renders of removed packages. The engine searches these kinds for objects to prune. Its saved
@@ -181,6 +183,7 @@ function policiesOf(
     const isRemoved = view === undefined && !staysInstalled(addon, { version, stage }, lag?.revision);
     const hold = isPackage && (isRemoved || version.kind === "source") ? guards.holdOf(addon) : undefined;
     const always = {
+      needsConfirmation: needsConfirmation(addon, { version, isRemoved }, guards),
       isPresent: view !== undefined,
       input: view?.input ?? pinned.get(addon),
       hold,
@@ -235,6 +238,16 @@ function staysInstalled(name: string, { version, stage }: Decision, newest: Lagg
   if (version.kind !== "revision") return false;
   if (stage === "pinned" && addonsIn(version.revision).has(name)) return true;
   return (stage === "lagging" ? version.revision : newest)?.source?.packages[name] !== undefined;
+}
+
+/** See `RemovalPolicy.needsConfirmation`. The whole package goes if the source or the active revision lacks it. */
+function needsConfirmation(
+  name: string,
+  { version, isRemoved }: Pick<Decision, "version"> & { readonly isRemoved: boolean },
+  guards: RemovalGuards,
+): boolean {
+  const isDropped = isRemoved || (version.kind === "revision" && !addonsIn(version.revision).has(name));
+  return isDropped && guards.confirmsRemoval?.(name) === true;
 }
 
 /** See `RemovalPolicy.hasReturned`. */
