@@ -179,6 +179,22 @@ describeWithControlPlane(
       expect((await live(shared)).metadata).toMatchObject({ uid, labels: { "keelson.dev/package": "one" } });
     });
 
+    it("are held when the folder of a marked package is removed while no daemon runs", async () => {
+      const marked = descriptor("net").replace('"name"', '"annotations":{"keelson.dev/prune":"confirm"},$&');
+      const files = { ...packaged("net", configMap("net")), "net/keelson.yaml": marked };
+      const rest = file(reconciled(configMap("net-rest")));
+      const first = await startDaemon(plane(), { set: "mark", files: { ...files, "a.yaml": rest } });
+      await first.converged();
+      await first.stop();
+
+      first.remove("net");
+      const daemon = await startDaemon(plane(), { set: "mark", directory: first.path });
+
+      const { held } = await daemon.holding("net", /package net is marked/);
+      await daemon.confirm(held.addons?.[0]?.digest);
+      await gone(configMap("net"));
+    });
+
     it("are held when the package's namespace changes", async () => {
       const placeless = { ...configMap("moved"), metadata: { name: "moved" } };
       const daemon = await startDaemon(plane(), { set: "move", files: packaged("move", placeless) });

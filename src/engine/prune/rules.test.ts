@@ -105,7 +105,10 @@ describe("judgePrune", () => {
       const record = live({}, { ...lower.live, ...upper.live });
       const context = pruneContext({ ...lower.context, ...upper.context });
 
-      const isOverruled = upper.verdict === "wait" && upper.filter !== "just-left" && lower.filter === "switched-off";
+      const isOverruled =
+        upper.verdict === "wait" &&
+        upper.filter !== "just-left" &&
+        ["switched-off", "prune-confirm"].includes(lower.filter);
       expect(judgePrune(record, context)?.filter).toBe(isOverruled ? lower.filter : upper.filter);
     },
   );
