@@ -104,7 +104,18 @@ const engineRules = ENGINE.map((files, at) => ({
 }));
 
 /** Each folder of controllers/addon imports only those before it. Its top-level files tie them together. */
-const ADDON = ["state", "overrides", "candidates", "versions", "health", "install", "revisions", "status", "control"];
+const ADDON = [
+  "core",
+  "state",
+  "overrides",
+  "candidates",
+  "versions",
+  "health",
+  "install",
+  "revisions",
+  "status",
+  "control",
+];
 
 const addonRules = [...ADDON, `(?!(${ADDON.join("|")})/)[^/]+`].map((folder, at) => ({
   name: `addon-order-${ADDON[at] ?? "unknown-folder"}`,

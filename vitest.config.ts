@@ -34,7 +34,7 @@ const config: ViteUserConfig = defineConfig({
     projects: [
       // Turn off isolation, so that the test files in a worker share loaded modules. This is safe because modules keep no
       // state, and no test mocks a module.
-      project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts"], {
+      project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts", "test/life-cycle/*.test.ts"], {
         isolate: false,
         exclude: TEMPLATES,
       }),

@@ -1,0 +1,133 @@
+// Makes a version active. Its objects move to the add-on in the same update.
+import { isProtectedBy } from "./accept.ts";
+import type { Draft } from "./draft.ts";
+import { type Claim, isPlaced, type Placements, placementsOf } from "./ownership.ts";
+import { formerOf, rename } from "./rename.ts";
+import { withoutExpired } from "./retention.ts";
+import { exists, type Situation } from "./situation.ts";
+import {
+  type Addon,
+  activeOf,
+  type Entry,
+  type Item,
+  isInstalled,
+  type Member,
+  type ObjectKey,
+  type Removal,
+  type Render,
+  renderOf,
+  UNMANAGED,
+  type Version,
+} from "./state.ts";
+import { isActive, isRefreshPending } from "./wanted.ts";
+
+/** The decision to make a version active, or to update the objects of the active one. */
+export interface Activation extends Claim {
+  readonly placements: Placements;
+  /** For a rollback: its target. */
+  readonly restores?: number | undefined;
+}
+
+/** What it takes to fulfil a claim. Undefined if it is fulfilled. */
+export function activationOf(situation: Situation, claim: Claim, restores?: number): Activation | undefined {
+  const placements = placementsOf(situation, claim);
+  const isDone = isActive(claim.addon, claim.version) && isPlaced(situation, claim.name, placements);
+  return isDone ? undefined : { ...claim, placements, restores };
+}
+
+/** Stores an activation. */
+export function activate(draft: Draft, activation: Activation): void {
+  const { name, placements } = activation;
+  const former = formerOf(draft.situation, name, placements.keys());
+  if (former !== undefined) rename(draft, former, name);
+  const before = draft.state.addons.get(name) ?? activation.addon;
+  const history = historyWith(draft, before, activation);
+  for (const [key, member] of placements) draft.putItem(key, itemOf(draft.situation, activation, [key, member]));
+  markRemoved(draft, before, activation);
+  const addon = { ...before, ...progressOf(draft.situation, before, activation), history };
+  const firstRevision = before.firstRevision ?? history[0]?.revision;
+  draft.putAddon(name, withoutExpired(draft.situation, { name, addon: { ...addon, firstRevision } }));
+}
+
+function historyWith(draft: Draft, addon: Addon, { version, restores }: Activation): readonly Entry[] {
+  const [earlier, last] = [addon.history.slice(0, -1), addon.history.at(-1)];
+  if (isActive(addon, version)) return last === undefined ? [] : [...earlier, { ...last, version }];
+  if (!joinsRevision(draft, last, restores))
+    draft.set({ revision: draft.state.revision + 1, revisedIn: draft.state.generation });
+  const { revision } = draft.state;
+  return [...earlier, ...(last === undefined ? [] : [{ ...last, until: revision }]), { revision, version, restores }];
+}
+
+/** One update is one revision. The renders of the same change join it for a few seconds, but no add-on has two entries in it. */
+function joinsRevision(
+  { state, stored, situation }: Draft,
+  last: Entry | undefined,
+  restores: number | undefined,
+): boolean {
+  if (state.revisedIn !== state.generation || last?.revision === state.revision) return false;
+  return state.revision > stored.revision || (situation.leader.isRevisionOpen && restores === undefined);
+}
+
+function itemOf(situation: Situation, claim: Claim, [key, member]: readonly [ObjectKey, Member | undefined]): Item {
+  const before = situation.state.inventory.get(key);
+  const item = before === undefined || isDeleted(situation, key, before) ? undefined : before;
+  const own = { addon: claim.name, member, isProtected: isProtectedBy(claim.addon, key, item) };
+  if (item === undefined) return { ...own, since: situation.state.revision, wasCreated: !exists(situation, key) };
+  return {
+    ...own,
+    since: item.since,
+    wasCreated: item.wasCreated,
+    hasMoved: item.hasMoved === true || item.addon !== claim.name,
+  };
+}
+
+/** An object that was removed and is gone is a new object if it returns, even if its item has not been dropped yet. */
+function isDeleted(situation: Situation, key: ObjectKey, { removal }: Item): boolean {
+  return removal !== undefined && !exists(situation, key);
+}
+
+function markRemoved(draft: Draft, addon: Addon, activation: Activation): void {
+  const { name, version } = activation;
+  const { revision, settled, generation, inventory } = draft.state;
+  const cause = removalCause(addon, activation);
+  const removal = { revision, generation: addon.firstEdit ?? Math.min(settled + 1, generation), cause };
+  // `Unmanaged` also orphans the objects whose prune is pending.
+  const keys =
+    cause === "unmanaged" ? draft.itemsOf(name).map(([key]) => key) : activeOf(addon).manifests.members.keys();
+  for (const key of keys) {
+    const item = inventory.get(key);
+    if (item?.addon === name && !version.manifests.members.has(key)) draft.putItem(key, { ...item, removal });
+  }
+}
+
+function removalCause(addon: Addon, { version, cause }: Activation): Removal["cause"] {
+  if (version.id === UNMANAGED.id) return "unmanaged";
+  return cause === "files" && isRenderedForApis(addon, version) ? "apis" : "files";
+}
+
+function isRenderedForApis(addon: Addon, { render }: Version): boolean {
+  return render === addon.next && renderOf(addon, render)?.isForApis === true;
+}
+
+function progressOf(situation: Situation, addon: Addon, { name, version, cause }: Activation): Partial<Addon> {
+  const render = renderOf(addon, version.render);
+  const isRefreshed = cause === "files" && render !== undefined && isRefreshPending(situation, { name, addon });
+  return {
+    firstEdit: cause === "files" ? undefined : addon.firstEdit,
+    next: supersedesNext(addon, render) ? undefined : addon.next,
+    isUninstalled: version.id === UNMANAGED.id || (addon.isUninstalled === true && !isInstalled(version)),
+    isBehindFiles: undefined,
+    refreshed: isRefreshed ? render.refresh : addon.refreshed,
+    renders: addon.renders.map((each) => (each === render ? withDeleteHooksDue(each) : each)),
+  };
+}
+
+/** A rollback to a render of the same input also ends the wait of `next`, so that a resume keeps the restored values. */
+function supersedesNext(addon: Addon, render: Render | undefined): boolean {
+  return render !== undefined && renderOf(addon, addon.next)?.input === render.input;
+}
+
+/** A package that runs again has to run its delete hooks again. */
+function withDeleteHooksDue(render: Render): Render {
+  return { ...render, hooksDone: { ...render.hooksDone, "pre-delete": 0, "post-delete": 0 } };
+}

@@ -1,0 +1,86 @@
+// Collects all decisions that are ready into the next state.
+import { accept } from "./accept.ts";
+import { activate } from "./activate.ts";
+import { verifyRestored } from "./backup.ts";
+import { choose } from "./choose.ts";
+import { Draft } from "./draft.ts";
+import { skipHooks, storeHookResult } from "./hooks.ts";
+import { claimOf, hasAcceptedFiles, mustAccept } from "./lag.ts";
+import { forgetDeleted, forgetRemoved } from "./retention.ts";
+import { rollBackFailed } from "./rollback.ts";
+import { type Named, named, type Situation } from "./situation.ts";
+import type { AddonName, Entry, ObjectKey, State } from "./state.ts";
+import { beginUninstall } from "./uninstall.ts";
+import { isApplied, isChanging, owesHooks } from "./wanted.ts";
+
+const DECISIONS: readonly ((draft: Draft, subject: Named) => void)[] = [
+  storeHookResult,
+  rollBackFailed,
+  storeChoice,
+  noteApplied,
+  noteHealthy,
+  beginUninstall,
+  forgetRemoved,
+];
+
+/** What to decide about, for example because an event has concerned it. */
+export interface Scope {
+  readonly addons: Iterable<AddonName>;
+  readonly objects: Iterable<ObjectKey>;
+}
+
+/**
+ * The state to store next. It is identical to the stored one if nothing is due. Call it again after each write.
+ *
+ * @param scope default: all add-ons and objects
+ */
+export function advance(situation: Situation, scope?: Scope): State {
+  const draft = new Draft(situation);
+  const { files } = situation.leader;
+  if (files !== undefined && mustAccept(situation)) {
+    if (claimOf(situation) !== undefined) return draft.state;
+    if (situation.state.digest === undefined) verifyRestored(draft);
+    accept(draft, files);
+  } else if (hasSettled(situation)) draft.set({ settled: situation.state.generation });
+  if (!isUsable(draft.situation)) return draft.state;
+  for (const name of scope?.addons ?? [...draft.state.addons.keys()])
+    for (const decide of DECISIONS) {
+      const subject = named(draft.state, name);
+      if (subject !== undefined) decide(draft, subject);
+    }
+  for (const key of scope?.objects ?? situation.state.inventory.keys()) forgetDeleted(draft, key);
+  return draft.state;
+}
+
+/** Only a leader that has the accepted files can tell that their copy has ended. */
+function hasSettled(situation: Situation): boolean {
+  return isChanging(situation) && hasAcceptedFiles(situation) && situation.leader.isSettled;
+}
+
+/** Whether the leader may act on the state: it has an accepted source, and the leader has no newer one. */
+export function isUsable(situation: Situation): boolean {
+  return situation.state.digest !== undefined && !mustAccept(situation);
+}
+
+function storeChoice(draft: Draft, subject: Named): void {
+  const { activation, skipsHooksOf } = choose(draft.situation, subject);
+  if (skipsHooksOf !== undefined) skipHooks(draft, [subject.name, skipsHooksOf], ["pre", "post"]);
+  if (activation !== undefined) activate(draft, activation);
+}
+
+function noteApplied(draft: Draft, { name, addon }: Named): void {
+  const entry = addon.history.at(-1);
+  if (entry !== undefined && entry.wasApplied !== true && isApplied(draft.situation, addon))
+    replaceActive(draft, name, { ...entry, wasApplied: true });
+}
+
+function noteHealthy(draft: Draft, { name, addon }: Named): void {
+  const entry = addon.history.at(-1);
+  if (entry?.wasApplied !== true || entry.wasHealthy === true || owesHooks(addon, entry.version, "post")) return;
+  if (draft.situation.cluster.healthOf(name, entry.revision) === "healthy")
+    replaceActive(draft, name, { ...entry, wasHealthy: true });
+}
+
+function replaceActive(draft: Draft, name: AddonName, entry: Entry): void {
+  draft.editAddon(name, ({ history }) => ({ history: history.with(-1, entry) }));
+}

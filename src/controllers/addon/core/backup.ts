@@ -1,0 +1,52 @@
+// Uses a state that was restored from a backup only as far as the cluster agrees with it.
+import type { Draft } from "./draft.ts";
+import { exists, type Named, type Situation } from "./situation.ts";
+import { activeOf, type Item, memberOf, type ObjectKey, renderOf, type State } from "./state.ts";
+import { isInSync } from "./wanted.ts";
+
+type Items = readonly (readonly [ObjectKey, Item])[];
+
+/** Marks a state as restored. Nothing is applied from it until a leader has accepted its own files. */
+export function asRestored(state: State): State {
+  return { ...state, digest: undefined };
+}
+
+/** Drops each add-on that has changed since the backup, so that it is taken over like one whose state is lost. */
+export function verifyRestored(draft: Draft): void {
+  for (const [name, addon] of [...draft.state.addons]) {
+    const items = draft.itemsOf(name);
+    if (isAsStored(draft.situation, { name, addon }, items) || isAbsent(draft.situation, { name, addon }, items)) {
+      dropProgress(draft, { name, addon });
+      continue;
+    }
+    for (const [key] of items) draft.putItem(key, undefined);
+    draft.putAddon(name, undefined);
+  }
+}
+
+function isAsStored(situation: Situation, { name }: Named, items: Items): boolean {
+  const isUnchanged = ([key, item]: Items[number]): boolean => {
+    const member = memberOf(item);
+    return member === undefined ? !exists(situation, key) : isInSync(situation, key, member);
+  };
+  const labelled = [...situation.cluster.labelledAs(name)];
+  return items.every(isUnchanged) && labelled.every((key) => situation.state.inventory.get(key)?.addon === name);
+}
+
+/** If only the state was restored, its renders have the values that restored volumes need. */
+function isAbsent(situation: Situation, { name }: Named, items: Items): boolean {
+  const keys = items
+    .filter(([, { member }]) => member?.role !== "volume" && member?.role !== "namespace")
+    .map(([key]) => key);
+  return (
+    keys.every((key) => !exists(situation, key)) &&
+    [...situation.cluster.labelledAs(name)].every((key) => items.some(([own]) => own === key))
+  );
+}
+
+/** A refresh or an upgrade that changed no object may have been carried out since the backup. */
+function dropProgress(draft: Draft, { name, addon }: Named): void {
+  const { requests, leader } = draft.situation;
+  const isBehindFiles = leader.files?.addons.get(name)?.source.input !== renderOf(addon, activeOf(addon).render)?.input;
+  draft.putAddon(name, { ...addon, refreshed: requests.refresh.get(name), next: undefined, isBehindFiles });
+}

@@ -1,0 +1,202 @@
+// Chooses what happens next to one add-on. The first matching row decides.
+import { type Activation, activationOf } from "./activate.ts";
+import { nextHook } from "./hooks.ts";
+import { hasAcceptedFiles } from "./lag.ts";
+import { type Claim, conflictOf } from "./ownership.ts";
+import type { RenderRequest } from "./renders.ts";
+import { isRefused, restoredVersion } from "./rollback.ts";
+import { type Hook, isFrozen, type Named, pinOf, type Situation } from "./situation.ts";
+import {
+  type AddonName,
+  activeOf,
+  entryAt,
+  type HookPhase,
+  isInstalled,
+  type ObjectKey,
+  type Render,
+  renderOf,
+  UNMANAGED,
+} from "./state.ts";
+import { inheritedKeys, isInstalledAlready, needsAdoption } from "./take-over.ts";
+import { awaitsDependency, isActive, isApplied, isRejected, owesHooks, wantedOf } from "./wanted.ts";
+
+/** Why an add-on is where it is, and at most one thing to do about it. */
+export interface Choice {
+  readonly reason: Reason;
+  /** To be stored. */
+  readonly activation?: Activation | undefined;
+  /** To be stored: the id of a render whose install or upgrade hooks never run. */
+  readonly skipsHooksOf?: number | undefined;
+  readonly render?: RenderRequest | undefined;
+  readonly hook?: Hook | undefined;
+}
+
+/** `kind` says what a user can do, if anything. */
+export type Reason =
+  | { readonly kind: "paused" | "invalid-request" | "pinned" | "pin-expired" | "pin-refused" | "error" | "rejected" }
+  | { readonly kind: "dependency" | "lagging" | "rendering" | "taking-over" | "needs-adoption" | "hooks" }
+  | { readonly kind: "unmanaged" | "current" }
+  | { readonly kind: "conflict"; readonly key: ObjectKey; readonly owner: AddonName };
+
+type Row<T> = (situation: Situation, subject: T) => Choice | undefined;
+
+/** The rows that do not need the version of the files. */
+const OVERRULING: readonly Row<Named>[] = [whileFrozen, whilePinned, withError, whileRejected, afterDependencies];
+
+/** The rows that lead to the version of the files. */
+const PROGRESSING: readonly Row<Claim>[] = [
+  inConflict,
+  inheriting,
+  withoutHooks,
+  takingOver,
+  afterRunningHook,
+  withPreHooks,
+  activating,
+  withPostHooks,
+  forNewApis,
+];
+
+/** The next step of an add-on. It reads only that add-on's objects, and those of its dependencies. */
+export function choose(situation: Situation, subject: Named): Choice {
+  const overruled = firstOf(OVERRULING, situation, subject);
+  if (overruled !== undefined) return overruled;
+  const version = wantedOf(situation, subject);
+  if (version === undefined) return rendering(situation, subject);
+  const kind = version.id === UNMANAGED.id ? "unmanaged" : "current";
+  return firstOf(PROGRESSING, situation, { ...subject, version, cause: "files" }) ?? { reason: { kind } };
+}
+
+function firstOf<T>(rows: readonly Row<T>[], situation: Situation, subject: T): Choice | undefined {
+  for (const row of rows) {
+    const choice = row(situation, subject);
+    if (choice !== undefined) return choice;
+  }
+  return undefined;
+}
+
+function whileFrozen(situation: Situation, { name }: Named): Choice | undefined {
+  if (!isFrozen(situation, name)) return undefined;
+  return { reason: { kind: situation.requests.invalid.has(name) ? "invalid-request" : "paused" } };
+}
+
+function whilePinned(situation: Situation, subject: Named): Choice | undefined {
+  const pin = pinOf(situation, subject.name);
+  if (pin === undefined) return undefined;
+  const entry = entryAt(subject.addon, pin);
+  if (entry === undefined || hasLostHistory(situation, subject)) return { reason: { kind: "pin-expired" } };
+  if (isRefused(situation, entry, pin)) return { reason: { kind: "pin-refused" } };
+  const version = restoredVersion(situation, entry.version, "pin");
+  return {
+    reason: { kind: "pinned" },
+    activation: activationOf(situation, { ...subject, version, cause: "pin" }, pin),
+  };
+}
+
+/** Only a pin of the whole set can precede an add-on's first version. */
+function hasLostHistory({ requests }: Situation, { name, addon }: Named): boolean {
+  return requests.pins.has(name) && addon.history.length === 0;
+}
+
+function withError(_: Situation, { addon: { source } }: Named): Choice | undefined {
+  return source?.error !== undefined && source.plain === undefined ? { reason: { kind: "error" } } : undefined;
+}
+
+function whileRejected(situation: Situation, subject: Named): Choice | undefined {
+  if (!isRejected(situation, subject)) return undefined;
+  // An object of the active version may have been paused or kept by another add-on when that version became active.
+  const claim = { ...subject, version: activeOf(subject.addon), cause: "automatic" } as const;
+  const canPlace = inheritedKeys(situation, claim).length === 0;
+  return { reason: { kind: "rejected" }, activation: canPlace ? activationOf(situation, claim) : undefined };
+}
+
+function afterDependencies(situation: Situation, subject: Named): Choice | undefined {
+  const { addon } = subject;
+  if (addon.source === undefined || isActive(addon, wantedOf(situation, subject))) return undefined;
+  return awaitsDependency(situation, addon.settings.after) ? { reason: { kind: "dependency" } } : undefined;
+}
+
+function rendering(situation: Situation, { name, addon }: Named): Choice {
+  if (!hasAcceptedFiles(situation)) return { reason: { kind: "lagging" } };
+  const input = addon.source?.input;
+  if (input === undefined || !canRender(situation, name)) return { reason: { kind: "rendering" } };
+  const isUpgrade =
+    addon.isUninstalled !== true &&
+    addon.history.some(({ version }) => isInstalled(version) && version.render !== undefined);
+  const refresh = situation.requests.refresh.get(name);
+  return { reason: { kind: "rendering" }, render: { addon: name, purpose: "files", input, isUpgrade, refresh } };
+}
+
+function canRender(situation: Situation, name: AddonName): boolean {
+  return hasAcceptedFiles(situation) && situation.leader.isComplete(name);
+}
+
+function inConflict(situation: Situation, claim: Claim): Choice | undefined {
+  const conflict = conflictOf(situation, claim);
+  return conflict && { reason: { kind: "conflict", ...conflict } };
+}
+
+function inheriting(situation: Situation, claim: Claim): Choice | undefined {
+  const [render, keys] = [renderOf(claim.addon, claim.version.render), inheritedKeys(situation, claim)];
+  if (render === undefined || keys.length === 0) return undefined;
+  // The result of a Job belongs to its render, so it has to be stored before that render is copied.
+  const request = hasJob(situation, claim)
+    ? undefined
+    : ({ ...basedOn(claim.name, render), purpose: "inherit", keys } as const);
+  return { reason: { kind: "taking-over" }, render: request };
+}
+
+function basedOn(addon: AddonName, { id, input, isUpgrade, refresh }: Render) {
+  return { addon, base: id, input, isUpgrade, refresh };
+}
+
+function hasJob({ cluster }: Situation, { name }: Named): boolean {
+  return cluster.jobs.get(name) !== undefined;
+}
+
+function withoutHooks(situation: Situation, claim: Claim): Choice | undefined {
+  const { addon, version } = claim;
+  if (!owesHooks(addon, version, "pre") && !owesHooks(addon, version, "post")) return undefined;
+  if (!addon.settings.skipsHooks && !isInstalledAlready(situation, claim)) return undefined;
+  return { reason: { kind: "hooks" }, skipsHooksOf: version.render };
+}
+
+function takingOver(situation: Situation, claim: Claim): Choice | undefined {
+  return needsAdoption(situation, claim) ? { reason: { kind: "needs-adoption" } } : undefined;
+}
+
+/** A new render does not overtake a running hook of another one, such as a migration. `hooks: Skip` gets past it. */
+function afterRunningHook({ cluster }: Situation, { name, addon, version }: Claim): Choice | undefined {
+  const isNew = version.render !== undefined && version.render === addon.next && !addon.settings.skipsHooks;
+  return isNew && cluster.jobs.get(name)?.status === "running" ? { reason: { kind: "hooks" } } : undefined;
+}
+
+function withPreHooks(situation: Situation, claim: Claim): Choice | undefined {
+  return owesHooks(claim.addon, claim.version, "pre") ? runningHook(situation, claim, "pre") : undefined;
+}
+
+function activating(situation: Situation, claim: Claim): Choice | undefined {
+  const activation = activationOf(situation, claim);
+  return activation && { reason: { kind: "current" }, activation };
+}
+
+function withPostHooks(situation: Situation, claim: Claim): Choice | undefined {
+  if (!owesHooks(claim.addon, claim.version, "post")) return undefined;
+  return isApplied(situation, claim.addon) ? runningHook(situation, claim, "post") : { reason: { kind: "hooks" } };
+}
+
+function runningHook(situation: Situation, claim: Claim, phase: HookPhase): Choice {
+  const hook = hasJob(situation, claim) ? undefined : nextHook(renderOf(claim.addon, claim.version.render), phase);
+  return { reason: { kind: "hooks" }, hook };
+}
+
+function forNewApis(situation: Situation, { name, addon, version }: Claim): Choice | undefined {
+  const render = renderOf(addon, version.render);
+  if (render?.apis === undefined || !canRender(situation, name)) return undefined;
+  if (hasTriedApis(situation, addon.renders, render)) return undefined;
+  return { reason: { kind: "current" }, render: { ...basedOn(name, render), purpose: "apis" } };
+}
+
+/** A render for these APIs that a rollback has undone is not made again. */
+function hasTriedApis({ cluster }: Situation, renders: readonly Render[], active: Render): boolean {
+  return renders.some(({ id, input, apis }) => id >= active.id && input === active.input && apis === cluster.apis);
+}

@@ -1,0 +1,117 @@
+// What the leader does to the cluster. All of it follows from the stored state, and is safe in any order.
+import { advance, isUsable } from "./advance.ts";
+import { choose } from "./choose.ts";
+import { Draft } from "./draft.ts";
+import { isJobObsolete } from "./hooks.ts";
+import { mustAccept } from "./lag.ts";
+import { type Verdict, verdictOn } from "./removal.ts";
+import type { RenderRequest } from "./renders.ts";
+import { type Hook, isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { type AddonName, activeOf, type Member, memberOf, type ObjectKey, type State } from "./state.ts";
+import { deleteHookOf, uninstallVerdict } from "./uninstall.ts";
+import { isInSync, isRefreshPending, isRejected } from "./wanted.ts";
+
+/** Work on a package. Writes and deletions of objects are the engine's: see {@link writeOf} and {@link pruneOf}. */
+export type Task =
+  | { readonly kind: "render"; readonly addon: AddonName; readonly request: RenderRequest }
+  | { readonly kind: "start-hook"; readonly addon: AddonName; readonly hook: Hook }
+  | { readonly kind: "delete-job"; readonly addon: AddonName };
+
+/** The tasks that are due, at most one for each add-on. */
+export function tasksOf(
+  situation: Situation,
+  names: Iterable<AddonName> = new Set([...situation.state.addons.keys(), ...situation.cluster.jobs.keys()]),
+): readonly Task[] {
+  if (!isUsable(situation)) return [];
+  const draft = new Draft(situation);
+  return [...names].flatMap((name): Task | [] => {
+    if (isJobObsolete(situation, name)) return { kind: "delete-job", addon: name };
+    const subject = named(situation.state, name);
+    if (subject === undefined) return [];
+    const { render, hook = deleteHookOf(draft, subject) } = choose(situation, subject);
+    if (hook !== undefined) return { kind: "start-hook", addon: name, hook };
+    return render === undefined ? [] : { kind: "render", addon: name, request: render };
+  });
+}
+
+/** The manifest that has to be applied to an object now, to create it, update it or revert drift. */
+export function writeOf(situation: Situation, key: ObjectKey): Member | undefined {
+  const item = situation.state.inventory.get(key);
+  const [member, owner] = [memberOf(item), named(situation.state, item?.addon)];
+  if (member === undefined || owner === undefined || isInSync(situation, key, member) || !isUsable(situation))
+    return undefined;
+  const waits =
+    isPaused(situation, owner, [key, member]) ||
+    isLeftToHook(situation, owner, member) ||
+    isLeftToRefresh(situation, owner, member) ||
+    isAheadOfState(situation, key);
+  return waits ? undefined : member;
+}
+
+function isPaused(situation: Situation, { name }: Named, [key, member]: readonly [ObjectKey, Member]): boolean {
+  return situation.requests.pausedAddons.has(name) || isObjectPaused(situation, key, member);
+}
+
+/** A pre hook may scale down or delete the old objects, but needs CRDs and Namespaces. A rollback does not wait for it. */
+function isLeftToHook(situation: Situation, { name }: Named, { role }: Member): boolean {
+  const job = situation.cluster.jobs.get(name);
+  return (
+    job?.status === "running" &&
+    job.phase === "pre" &&
+    role !== "crd" &&
+    role !== "namespace" &&
+    pinOf(situation, name) === undefined
+  );
+}
+
+/** A user may have edited or deleted a Secret so that the refresh looks up a new value. Reverting that would lose it. */
+function isLeftToRefresh(situation: Situation, owner: Named, { isGenerated }: Member): boolean {
+  if (isGenerated !== true || !isRefreshPending(situation, owner)) return false;
+  return pinOf(situation, owner.name) === undefined && !isRejected(situation, owner);
+}
+
+/** Why a live object of the set is not deleted now. Undefined if only the prune rules about the cluster can still keep it. */
+export function pruneOf(situation: Situation, key: ObjectKey): Verdict | undefined {
+  const item = situation.state.inventory.get(key);
+  if (item !== undefined && item.removal === undefined) return { effect: "keep", rule: "delayed", addon: item.addon };
+  if (!isUsable(situation) || isAheadOfState(situation, key)) return { effect: "keep", rule: "doubtful-source" };
+  return verdictOn(situation, key) ?? uninstallVerdict(situation, key);
+}
+
+/** Identifies the accepted source that an unsaved write has overtaken. */
+export function stampOf({ generation, digest }: State): string {
+  return `${generation} ${digest}`;
+}
+
+/** An object with the state's stamp has newer content than the state. It stays until the next generation. */
+function isAheadOfState({ state, cluster }: Situation, key: ObjectKey): boolean {
+  const stamp = cluster.stampOn(key);
+  return stamp !== undefined && stamp === stampOf(state);
+}
+
+/**
+ * The writes to make while the state cannot be written, so that plain files can fix a webhook which rejects it. Each object
+ * must get the {@link stampOf} the stored state. Packages and deletions wait.
+ */
+export function unsavedWrites(situation: Situation): ReadonlyMap<ObjectKey, Member> {
+  if (!mustAccept(situation)) return new Map();
+  // The node's entry may be as unwritable as the state.
+  const alone = { ...situation, leader: { ...situation.leader, node: undefined } };
+  const unsaved = { ...alone, state: advance(alone) };
+  const isPlain = (state: State, key: ObjectKey): boolean => {
+    const owner = named(state, state.inventory.get(key)?.addon);
+    return (
+      owner === undefined ||
+      (activeOf(owner.addon).render === undefined && memberOf(state.inventory.get(key))?.isGenerated !== true)
+    );
+  };
+  const keys = [...unsaved.state.inventory.keys()].filter(
+    (key) => isPlain(situation.state, key) && isPlain(unsaved.state, key),
+  );
+  return new Map(
+    keys.flatMap((key) => {
+      const member = writeOf(unsaved, key);
+      return member === undefined ? [] : [[key, member] as const];
+    }),
+  );
+}

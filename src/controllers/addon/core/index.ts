@@ -1,0 +1,35 @@
+/**
+ * The add-on life cycle as pure functions of one stored state.
+ *
+ * The leader accepts its files, chooses each add-on's version, and applies the result. `advance` and `withRenders` return
+ * the next state, which must be stored, with the previous one as its precondition, before anything follows from it.
+ * `tasksOf`, `writeOf` and `pruneOf` say what follows. Nothing here reads a file or a clock, makes a request, or remembers
+ * anything between two calls, so a restart changes nothing, and a plan is the same calls on a copy.
+ *
+ * Rendering, merging, the rules about Pods and the prune rules about the cluster are inputs: see `Situation`.
+ */
+export { advance, type Scope } from "./advance.ts";
+export { asRestored } from "./backup.ts";
+export { type Choice, choose, type Reason } from "./choose.ts";
+export { pruneOf, stampOf, type Task, tasksOf, unsavedWrites, writeOf } from "./effects.ts";
+export { claimOf, nodesAhead, reportOf } from "./lag.ts";
+export { manifestsOf } from "./manifests.ts";
+export { confirmationOf, type Verdict } from "./removal.ts";
+export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
+export { rollbackTarget } from "./rollback.ts";
+export type { ClusterView, Files, Hook, HookJob, Leader, NodeEntry, Requests, Situation } from "./situation.ts";
+export {
+  type Addon,
+  activeOf,
+  EMPTY_STATE,
+  entryAt,
+  type Manifests,
+  type Member,
+  memberOf,
+  type Render,
+  renderOf,
+  type Settings,
+  type Source,
+  type State,
+} from "./state.ts";
+export { isReady, isRejected, runsItsFiles, wantedContent, wantedOf } from "./wanted.ts";

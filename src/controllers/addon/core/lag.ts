@@ -1,0 +1,55 @@
+// Tells newer files from older ones by the generations that nodes report. It compares no clocks.
+import type { Digest } from "../../../object/index.ts";
+import type { NodeEntry, Situation } from "./situation.ts";
+import type { State } from "./state.ts";
+
+/** The entry that a daemon, also a follower, writes about its files. Its generation never decreases. */
+export function reportOf(state: State, digest: Digest, before: NodeEntry | undefined): NodeEntry {
+  return { digest, generation: Math.max(before?.generation ?? 0, digest === state.digest ? state.generation : 0) };
+}
+
+/** Whether the leader's files are the accepted ones. */
+export function hasAcceptedFiles({ state, leader }: Situation): boolean {
+  return leader.files !== undefined && leader.files.digest === state.digest;
+}
+
+/** The nodes behind which the leader lags: those with a higher generation and other files. */
+export function nodesAhead(situation: Situation): readonly string[] {
+  const { node, nodes, files } = situation.leader;
+  if (node === undefined || hasAcceptedFiles(situation)) return [];
+  const own = nodes.get(node)?.generation ?? 0;
+  return [...nodes].filter(([, each]) => each.generation > own && each.digest !== files?.digest).map(([name]) => name);
+}
+
+/** Whether the leader has to accept its files. Until it has, the state is outdated, and it does nothing else. */
+export function mustAccept(situation: Situation): boolean {
+  return hasAcceptedFiles(situation) ? isAskedToAccept(situation) : hasFiles(situation) && !lags(situation);
+}
+
+function isAskedToAccept({ state, requests }: Situation): boolean {
+  return requests.acceptAgain === state.generation;
+}
+
+function hasFiles({ leader }: Situation): boolean {
+  return (leader.files?.addons.size ?? 0) > 0;
+}
+
+function lags(situation: Situation): boolean {
+  return nodesAhead(situation).length > 0;
+}
+
+/** The generation that the leader's files get. */
+export function nextGeneration({ state, leader: { node, nodes } }: Situation): number {
+  const generations = [...nodes].map(([name, { generation }]) => (name === node ? generation : generation + 1));
+  return Math.max(state.generation + 1, ...generations);
+}
+
+/** The entry that the leader must write before it accepts, so that other nodes know that they lag even if the state is lost. */
+export function claimOf(situation: Situation): NodeEntry | undefined {
+  const { node, nodes, files } = situation.leader;
+  if (node === undefined || files === undefined || !mustAccept(situation)) return undefined;
+  const [own, generation] = [nodes.get(node), nextGeneration(situation)];
+  return own?.digest === files.digest && own.generation === generation
+    ? undefined
+    : { digest: files.digest, generation };
+}

@@ -1,0 +1,99 @@
+// Which objects an add-on gets with a version, and with which manifests.
+import { exists, isFrozen, isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { type AddonName, type Member, memberOf, type ObjectKey, type Version } from "./state.ts";
+import { awaitsDependency, wantedOf } from "./wanted.ts";
+
+/** Why a version becomes active. */
+export type Cause = "files" | "pin" | "automatic";
+
+/** An add-on that wants a version. */
+export interface Claim extends Named {
+  readonly version: Version;
+  readonly cause: Cause;
+}
+
+/** The manifest that Keelson reconciles for each object that an add-on owns. Undefined: its creation waits. */
+export type Placements = ReadonlyMap<ObjectKey, Member | undefined>;
+
+/** The other add-on that owns an object and does not hand it over. */
+export function keeperOf(situation: Situation, claim: Claim, key: ObjectKey): Named | undefined {
+  const item = situation.state.inventory.get(key);
+  const owner = item?.addon === claim.name ? undefined : named(situation.state, item?.addon);
+  if (owner === undefined || keepsWhileFrozen(situation, owner)) return owner;
+  if (item?.removal !== undefined) return undefined;
+  if (keepsWhilePinned(situation, owner)) return owner;
+  if (takesFromUnpinned(claim)) return undefined;
+  return takesNothing(claim) || declares(situation, owner, key) ? owner : undefined;
+}
+
+function keepsWhileFrozen(situation: Situation, { name }: Named): boolean {
+  return isFrozen(situation, name);
+}
+
+function keepsWhilePinned(situation: Situation, { name }: Named): boolean {
+  return pinOf(situation, name) !== undefined;
+}
+
+function takesFromUnpinned({ cause }: Claim): boolean {
+  return cause === "pin";
+}
+
+/** Neither files with an error nor an automatic rollback, which no user has reviewed, take an object that another add-on runs. */
+function takesNothing({ addon, cause }: Claim): boolean {
+  return cause === "automatic" || addon.source?.error !== undefined;
+}
+
+function declares(situation: Situation, owner: Named, key: ObjectKey): boolean {
+  return owner.addon.source?.error === undefined && wantedOf(situation, owner)?.manifests.members.has(key) === true;
+}
+
+/** The first object of a version that another add-on keeps with other content, or keeps although it has left the files. */
+export function conflictOf(situation: Situation, claim: Claim): { key: ObjectKey; owner: AddonName } | undefined {
+  for (const [key, member] of claim.version.manifests.members) {
+    const owner = keeperOf(situation, claim, key);
+    if (owner !== undefined && !isShared(situation, owner, [key, member])) return { key, owner: owner.name };
+  }
+  return undefined;
+}
+
+function isShared({ state }: Situation, owner: Named, [key, member]: readonly [ObjectKey, Member]): boolean {
+  return owner.addon.source !== undefined && memberOf(state.inventory.get(key))?.digest === member.digest;
+}
+
+/** The objects that the add-on owns once the version is active. An object that has to wait keeps its manifest. */
+export function placementsOf(situation: Situation, claim: Claim): Placements {
+  const placements = new Map<ObjectKey, Member | undefined>();
+  for (const [key, member] of claim.version.manifests.members) {
+    if (keeperOf(situation, claim, key) !== undefined) continue;
+    const item = situation.state.inventory.get(key);
+    const before = exists(situation, key) ? item?.member : memberOf(item);
+    const isPaused = staysPaused(situation, key, [before, member]);
+    const waits = isPaused || hasInvalidOverride(member) || waitsByItself(situation, claim, member);
+    placements.set(key, waits && (isPaused || before?.digest !== member.digest) ? before : member);
+  }
+  return placements;
+}
+
+/** The object keeps its earlier file too, so moving it to another file does not end the pause of a file. */
+function staysPaused(situation: Situation, key: ObjectKey, members: readonly (Member | undefined)[]): boolean {
+  return members.some((member) => isObjectPaused(situation, key, member));
+}
+
+function hasInvalidOverride({ error }: Member): boolean {
+  return error !== undefined;
+}
+
+/** A rollback never waits for a dependency. */
+function waitsByItself(situation: Situation, { cause }: Claim, { after }: Member): boolean {
+  return cause === "files" && awaitsDependency(situation, after);
+}
+
+/** Whether the inventory already has these placements. */
+export function isPlaced({ state }: Situation, name: AddonName, placements: Placements): boolean {
+  for (const [key, member] of placements) {
+    const item = state.inventory.get(key);
+    if (item?.addon !== name || item.removal !== undefined) return false;
+    if (item.member?.digest !== member?.digest || item.member?.file !== member?.file) return false;
+  }
+  return true;
+}

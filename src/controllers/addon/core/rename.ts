@@ -1,0 +1,47 @@
+// Decides, once, whether a new add-on is an old one under another name.
+import type { Draft } from "./draft.ts";
+import { someMember } from "./manifests.ts";
+import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { type AddonName, type Entry, isInstalled, type ObjectKey } from "./state.ts";
+
+/** The add-on whose history `name` continues, if its first version takes these objects. */
+export function formerOf(situation: Situation, name: AddonName, keys: Iterable<ObjectKey>): Named | undefined {
+  const { state } = situation;
+  if (state.addons.get(name)?.history.length !== 0) return undefined;
+  const existing = [...keys].filter((key) => state.inventory.has(key) || exists(situation, key));
+  const [owner, ...others] = new Set(existing.map((key) => state.inventory.get(key)?.addon));
+  const former = others.length === 0 ? named(state, owner) : undefined;
+  return former !== undefined && hasLeft(situation, former) && !isSplit(situation, former, name) ? former : undefined;
+}
+
+function hasLeft(situation: Situation, { name, addon }: Named): boolean {
+  const isHeld = pinOf(situation, name) !== undefined || isFrozen(situation, name);
+  return addon.source === undefined && addon.isUninstalled !== true && !isHeld;
+}
+
+function isSplit({ state }: Situation, former: Named, name: AddonName): boolean {
+  const last = former.addon.history.findLast(({ version }) => isInstalled(version));
+  const others = [...state.addons].filter(([other]) => other !== name);
+  const goesElsewhere = (key: ObjectKey): boolean =>
+    (state.inventory.get(key)?.addon ?? former.name) !== former.name ||
+    others.some(([, { source }]) => source?.mentions.has(key));
+  return last === undefined || someMember(last.version.manifests, goesElsewhere);
+}
+
+/** Moves the history, the renders and all objects to the new name. */
+export function rename(draft: Draft, former: Named, name: AddonName): void {
+  const { history, firstRevision, renders } = former.addon;
+  draft.editAddon(name, (addon) => ({
+    history: history.map(withoutGap),
+    firstRevision,
+    renders: [...renders, ...addon.renders],
+  }));
+  for (const [key, item] of draft.itemsOf(former.name)) draft.putItem(key, { ...item, addon: name });
+  draft.editAddon(former.name, () => ({ history: [], firstRevision: undefined, renders: [] }));
+}
+
+/** The time between the two names is no version to return to. */
+function withoutGap(entry: Entry): Entry {
+  const isGap = entry.until === undefined && !isInstalled(entry.version);
+  return isGap ? { ...entry, wasApplied: false, wasHealthy: false } : entry;
+}

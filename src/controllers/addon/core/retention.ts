@@ -1,0 +1,61 @@
+// Bounds the size of the state.
+import type { Draft } from "./draft.ts";
+import { type Named, pinOf, type Situation } from "./situation.ts";
+import { type Addon, type AddonName, type Entry, entryAt, type ObjectKey } from "./state.ts";
+
+/** An add-on's record without the entries and renders that have expired. */
+export function withoutExpired(situation: Situation, subject: Named): Addon {
+  const { addon } = subject;
+  const history = addon.history.filter(
+    (entry) =>
+      isRecentInSet(situation, entry) ||
+      isRecentVersion(situation, addon, entry) ||
+      isPinnedEntry(situation, subject, entry) ||
+      isLastHealthy(addon, entry),
+  );
+  const renders = addon.renders.filter(
+    ({ id }) => id === addon.next || history.some(({ version }) => version.render === id),
+  );
+  return { ...addon, history, renders };
+}
+
+function isRecentInSet({ state, limits }: Situation, { until = Infinity }: Entry): boolean {
+  return until > state.revision - limits.revisions;
+}
+
+/** An add-on keeps its last versions however often the others change. */
+function isRecentVersion({ limits }: Situation, { history }: Addon, entry: Entry): boolean {
+  return history.indexOf(entry) >= history.length - limits.versions;
+}
+
+function isPinnedEntry(situation: Situation, { name, addon }: Named, entry: Entry): boolean {
+  const pin = pinOf(situation, name);
+  return pin !== undefined && entry === entryAt(addon, pin);
+}
+
+function isLastHealthy({ history }: Addon, entry: Entry): boolean {
+  return entry === history.findLast(({ wasHealthy }) => wasHealthy);
+}
+
+/** Drops the item of a removed object once that is gone or orphaned. */
+export function forgetDeleted(draft: Draft, key: ObjectKey): void {
+  const isRemoved = draft.state.inventory.get(key)?.removal !== undefined;
+  if (isRemoved && !draft.situation.cluster.isManaged(key)) draft.putItem(key, undefined);
+}
+
+/** Drops the record of a removed add-on once it has no objects, and no kept revision of the set has it. */
+export function forgetRemoved(draft: Draft, { name, addon }: Named): void {
+  if (addon.source === undefined && hasExpired(draft.situation, { name, addon }) && !hasObjects(draft, name))
+    draft.putAddon(name, undefined);
+}
+
+function hasExpired(situation: Situation, { name, addon }: Named): boolean {
+  const last = addon.history.at(-1);
+  if (last === undefined) return true;
+  const isGone = last.version.manifests.members.size === 0 && pinOf(situation, name) === undefined;
+  return isGone && last.revision <= situation.state.revision - situation.limits.revisions;
+}
+
+function hasObjects(draft: Draft, name: AddonName): boolean {
+  return draft.itemsOf(name).length > 0;
+}

@@ -1,0 +1,125 @@
+// What a rollback restores, when it is refused, and when Keelson starts one by itself.
+import { activate, activationOf } from "./activate.ts";
+import type { Draft } from "./draft.ts";
+import { manifestsOf, someMember } from "./manifests.ts";
+import type { Cause } from "./ownership.ts";
+import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
+import {
+  type AddonName,
+  activeOf,
+  type Entry,
+  isInstalled,
+  type Member,
+  type ObjectKey,
+  type Version,
+} from "./state.ts";
+import { isRejected, wantedOf } from "./wanted.ts";
+
+/** How many rejected contents the state keeps for each add-on. */
+const REJECTED_PER_ADDON = 20;
+
+/** Whether restoring an entry would replace a generated value by one that the live object has never had. */
+export function isRefused(situation: Situation, entry: Entry, revision: number): boolean {
+  return someMember(
+    entry.version.manifests,
+    (key, member) =>
+      replacesValue(situation, key, member) && (wasNeverInUse(entry) || isNewerThan(situation, key, revision)),
+  );
+}
+
+function replacesValue({ cluster }: Situation, key: ObjectKey, member: Member): boolean {
+  return member.isEnsureExists !== true && cluster.hasOtherValues(key, member);
+}
+
+function wasNeverInUse({ wasApplied }: Entry): boolean {
+  return wasApplied !== true;
+}
+
+function isNewerThan({ state }: Situation, key: ObjectKey, revision: number): boolean {
+  return (state.inventory.get(key)?.since ?? Infinity) > revision;
+}
+
+/** The version that a rollback activates: the earlier one, except for the objects that stay as they are. */
+export function restoredVersion(situation: Situation, version: Version, cause: Cause): Version {
+  const staying = [...version.manifests.members].flatMap(([key, { digest }]) => {
+    const member = situation.state.inventory.get(key)?.member;
+    if (member === undefined || member.digest === digest || !exists(situation, key)) return [];
+    return staysUpgraded(member, version, cause) || isNeverWritten(member) ? [[key, member] as const] : [];
+  });
+  return staying.length === 0
+    ? version
+    : { ...version, manifests: manifestsOf([...version.manifests.members, ...staying]) };
+}
+
+/** An older CRD could drop stored fields. Only a user's rollback of plain files restores one. */
+function staysUpgraded({ role }: Member, { render }: Version, cause: Cause): boolean {
+  return role === "crd" && (render !== undefined || cause === "automatic");
+}
+
+function isNeverWritten({ isEnsureExists }: Member): boolean {
+  return isEnsureExists === true;
+}
+
+/** The revision that `keelson rollback ADDON` pins. Undefined if there is none, or while the files are rejected. */
+export function rollbackTarget(situation: Situation, name: AddonName): number | undefined {
+  const subject = named(situation.state, name);
+  const active = subject?.addon.history.at(-1);
+  if (subject === undefined || active === undefined || isRejected(situation, subject)) return undefined;
+  const pin = pinOf(situation, name);
+  if (pin === undefined && areFilesAhead(situation, subject)) return active.revision;
+  const earlier = subject.addon.history.filter(
+    (entry) => entry.revision < (pin ?? Infinity) && entry.version.id !== active.version.id,
+  );
+  return earlier.findLast((entry) => isTarget(situation, entry))?.revision;
+}
+
+function areFilesAhead(situation: Situation, subject: Named): boolean {
+  const active = activeOf(subject.addon);
+  return (
+    isInstalled(active) && (subject.addon.source?.error !== undefined || wantedOf(situation, subject)?.id !== active.id)
+  );
+}
+
+function isTarget(situation: Situation, entry: Entry): boolean {
+  const { wasApplied, wasHealthy, version, revision } = entry;
+  const hasFailed = wasHealthy !== true && situation.state.rejected.includes(version.content);
+  return wasApplied === true && isInstalled(version) && !hasFailed && !isRefused(situation, entry, revision);
+}
+
+/** The entry to which an automatic rollback would return if the active version failed now. */
+export function fallbackOf(situation: Situation, subject: Named): Entry | undefined {
+  const { history } = subject.addon;
+  const fallback = history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy);
+  return fallback !== undefined && isInstalled(fallback.version) && isOnProbation(situation, subject)
+    ? fallback
+    : undefined;
+}
+
+/** Neither a rollback nor a version that a user has resumed is rolled back. */
+function isOnProbation({ requests }: Situation, { addon }: Named): boolean {
+  const { version, restores } = addon.history.at(-1) ?? {};
+  if (version === undefined || !addon.settings.rollsBack) return false;
+  return isInstalled(version) && restores === undefined && !requests.allowed.has(version.content);
+}
+
+/** If the active version has failed, rejects its content and activates the last healthy one. */
+export function rollBackFailed(draft: Draft, subject: Named): void {
+  const { situation, state } = draft;
+  const [active, fallback] = [subject.addon.history.at(-1), fallbackOf(situation, subject)];
+  if (active === undefined || fallback?.until === undefined || isLeftToUser(situation, subject.name)) return;
+  const target = fallback.until - 1;
+  if (situation.cluster.healthOf(subject.name, active.revision) !== "failed" || isRefused(situation, fallback, target))
+    return;
+  const version = restoredVersion(situation, fallback.version, "automatic");
+  const activation = activationOf(situation, { ...subject, version, cause: "automatic" }, target);
+  if (activation === undefined) return;
+  // A failed refresh has the content of the healthy version, which stays allowed.
+  if (active.version.content !== version.content)
+    draft.set({ rejected: [...state.rejected, active.version.content].slice(-REJECTED_PER_ADDON * state.addons.size) });
+  draft.editAddon(subject.name, ({ history }) => ({ history: history.with(-1, { ...active, wasHealthy: false }) }));
+  activate(draft, activation);
+}
+
+function isLeftToUser(situation: Situation, name: AddonName): boolean {
+  return pinOf(situation, name) !== undefined || isFrozen(situation, name);
+}

@@ -1,0 +1,141 @@
+// The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
+import type { Digest, Uid } from "../../../object/index.ts";
+import type { Addon, AddonName, HookPhase, Manifests, Member, ObjectKey, Settings, Source, State } from "./state.ts";
+
+/** Everything that a decision may depend on. */
+export interface Situation {
+  readonly state: State;
+  readonly requests: Requests;
+  readonly cluster: ClusterView;
+  readonly leader: Leader;
+  /** Merges the overrides with this digest, and the package's mode, into manifests. Must be deterministic and cached. */
+  readonly merge: (base: Manifests, overrides: Digest, mode: Settings["mode"]) => Manifests;
+  readonly limits: Limits;
+}
+
+/** The content of the control ConfigMap. The leader only reads it. */
+export interface Requests {
+  readonly setPin?: number | undefined;
+  /** They take precedence over `setPin`. */
+  readonly pins: ReadonlyMap<AddonName, number>;
+  readonly pausedAddons: ReadonlySet<AddonName>;
+  readonly pausedFiles: ReadonlySet<string>;
+  readonly pausedObjects: ReadonlySet<ObjectKey>;
+  /** The add-ons that an invalid entry may concern. */
+  readonly invalid: Pick<ReadonlySet<AddonName>, "has">;
+  /** The rejected contents that `keelson resume` has allowed. */
+  readonly allowed: ReadonlySet<Digest>;
+  /** The time of each add-on's last `keelson refresh`. */
+  readonly refresh: ReadonlyMap<AddonName, number>;
+  /** The input for which each add-on's take-over was accepted. */
+  readonly adopted: ReadonlyMap<AddonName, Digest>;
+  /** See `confirmationOf`. */
+  readonly confirmed: ReadonlySet<string>;
+  /** A generation whose files are to be accepted again, so that they overwrite `unsavedWrites`. */
+  readonly acceptAgain?: number | undefined;
+}
+
+/** What the leader's watches and timers know about the cluster. No method makes a request. */
+export interface ClusterView {
+  /** Undefined if the object does not exist. */
+  uidOf(key: ObjectKey): Uid | undefined;
+  /** Whether the object exists and has not been orphaned. */
+  isManaged(key: ObjectKey): boolean;
+  /** Whether the object exists, and applying the manifest would not change it. */
+  matches(key: ObjectKey, member: Member): boolean;
+  /** Whether applying the manifest would replace a generated value of the live object. True if that is not known yet. */
+  hasOtherValues(key: ObjectKey, member: Member): boolean;
+  isReady(key: ObjectKey): boolean;
+  /** Whether one of the prune rules about the cluster keeps a removed object. */
+  isHeld(key: ObjectKey): boolean;
+  /** The stamp of an object that was last written while the state could not be: see `unsavedWrites`. */
+  stampOn(key: ObjectKey): string | undefined;
+  /** The objects that have a package's label. */
+  labelledAs(name: AddonName): Iterable<ObjectKey>;
+  /** The hook Job of each add-on, also of one that the state does not know. */
+  readonly jobs: ReadonlyMap<AddonName, HookJob>;
+  /** The verdict of the timers and Pod rules on the version that became active in this revision. */
+  healthOf(name: AddonName, revision: number): "healthy" | "failed" | "unknown";
+  /** The digest of the served APIs. */
+  readonly apis: Digest;
+}
+
+/** One hook of one render. Ids start again after lost state, so the input is a part of the identity. */
+export interface Hook {
+  readonly render: number;
+  readonly input: Digest;
+  readonly phase: HookPhase;
+  readonly index: number;
+}
+
+/** A hook that exists in the cluster. `retry`: it has failed, and its back-off has ended. */
+export interface HookJob extends Hook {
+  readonly status: "running" | "succeeded" | "failed" | "retry";
+}
+
+/** The leader's own files and timers. */
+export interface Leader {
+  /** Undefined if the source is unavailable, or is a cached artifact that its server has not just confirmed. */
+  readonly files: Files | undefined;
+  /** The key of its entry in `nodes`. Undefined if it has none, as without leader election. */
+  readonly node: string | undefined;
+  readonly nodes: ReadonlyMap<string, NodeEntry>;
+  /** The files have not changed for `--prune-settle`. */
+  readonly isSettled: boolean;
+  /** Whether a package's files can be rendered, because they are not being copied. */
+  isComplete(name: AddonName): boolean;
+  /** This leader began the newest revision less than five seconds ago. */
+  readonly isRevisionOpen: boolean;
+}
+
+/** One reading of the source. */
+export interface Files {
+  readonly digest: Digest;
+  /** For a plain add-on with an error, `plain` has its readable objects. */
+  readonly addons: ReadonlyMap<AddonName, { readonly source: Source; readonly settings: Settings }>;
+}
+
+/** What a daemon reports about its own files. */
+export interface NodeEntry {
+  readonly digest: Digest;
+  /** The last generation that its files matched. */
+  readonly generation: number;
+}
+
+/** Retention: the number of the set's revisions, and of each add-on's versions beyond them. */
+export interface Limits {
+  readonly revisions: number;
+  readonly versions: number;
+}
+
+/** An add-on's record with its name. */
+export interface Named {
+  readonly name: AddonName;
+  readonly addon: Addon;
+}
+
+/** The record of an add-on. */
+export function named({ addons }: State, name: AddonName | undefined): Named | undefined {
+  const addon = name === undefined ? undefined : addons.get(name);
+  return name === undefined || addon === undefined ? undefined : { name, addon };
+}
+
+/** The revision to which a user has pinned an add-on. */
+export function pinOf({ requests }: Situation, name: AddonName): number | undefined {
+  return requests.pins.get(name) ?? requests.setPin;
+}
+
+/** Whether the add-on's active version must not change, because it is paused or a request for it is invalid. */
+export function isFrozen({ requests }: Situation, name: AddonName): boolean {
+  return requests.pausedAddons.has(name) || requests.invalid.has(name);
+}
+
+/** Whether the object is paused by itself, or through the file of a manifest. */
+export function isObjectPaused({ requests }: Situation, key: ObjectKey, member: Member | undefined): boolean {
+  return requests.pausedObjects.has(key) || (member !== undefined && requests.pausedFiles.has(member.file));
+}
+
+/** Whether the object exists. */
+export function exists({ cluster }: Situation, key: ObjectKey): boolean {
+  return cluster.uidOf(key) !== undefined;
+}

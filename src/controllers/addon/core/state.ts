@@ -1,0 +1,221 @@
+// The stored state of a set. It records what Keelson has decided, so that nothing has to be derived from the cluster later.
+import type { Digest } from "../../../object/index.ts";
+
+export type AddonName = string;
+/** An object's `refKey`. */
+export type ObjectKey = string;
+
+/** Everything that the leader has decided. It changes only as a whole, by one conditional write. */
+export interface State {
+  readonly format: 2;
+  /** Increases with each accepted source. */
+  readonly generation: number;
+  /** The digest of the accepted source. Undefined if none is accepted yet, or if the state comes from a backup. */
+  readonly digest: Digest | undefined;
+  /** The last generation that stayed unchanged for `--prune-settle`. All later ones form one change. */
+  readonly settled: number;
+  /** Increases when active versions change. */
+  readonly revision: number;
+  /** The generation in which the newest revision began. */
+  readonly revisedIn: number;
+  /** The id of the newest render. */
+  readonly lastRender: number;
+  readonly addons: ReadonlyMap<AddonName, Addon>;
+  /** The owner of each object. */
+  readonly inventory: ReadonlyMap<ObjectKey, Item>;
+  /** The `content` of the versions that were rolled back automatically, oldest first. */
+  readonly rejected: readonly Digest[];
+}
+
+/** What is stored about one add-on. */
+export interface Addon {
+  /** Undefined if the add-on was removed from the source. */
+  readonly source?: Source | undefined;
+  /** The settings of the last files that had no error. They outlast a removal. */
+  readonly settings: Settings;
+  /** The first generation of the earliest change whose edit is not active yet. */
+  readonly firstEdit?: number | undefined;
+  /** The generation of the last edit. */
+  readonly lastEdit: number;
+  readonly renders: readonly Render[];
+  /** The id of a render that has never been active. */
+  readonly next?: number | undefined;
+  /** The kept versions, oldest first. The last one is active. */
+  readonly history: readonly Entry[];
+  /** The revision of the first version, even if that has expired. */
+  readonly firstRevision?: number | undefined;
+  /** The package was uninstalled or orphaned, so its return is an installation. */
+  readonly isUninstalled?: boolean | undefined;
+  /** The record comes from a backup, and the files have changed since. Their version may have run already. */
+  readonly isBehindFiles?: boolean | undefined;
+  /** The last `keelson refresh` whose render has become active. */
+  readonly refreshed?: number | undefined;
+}
+
+/** What was accepted from an add-on's files. A package with an error has neither `input` nor `plain`. */
+export interface Source {
+  /** Covers everything that was read. */
+  readonly digest: Digest;
+  /** For a package: the digest of what its render reads. */
+  readonly input?: Digest | undefined;
+  /** For a plain add-on: its objects. */
+  readonly plain?: Manifests | undefined;
+  /** The digest of the add-on's last good overrides. */
+  readonly overrides: Digest;
+  readonly error?: string | undefined;
+  /** The objects that the text of the files names, even if it cannot be parsed or is not rendered. */
+  readonly mentions: ReadonlySet<ObjectKey>;
+  /** Those of `mentions` that the text protects from pruning. */
+  readonly protects: ReadonlySet<ObjectKey>;
+}
+
+/** The fields and annotations of a descriptor that are no input of the render. */
+export interface Settings {
+  readonly mode: "Reconcile" | "EnsureExists" | "Unmanaged";
+  readonly skipsHooks: boolean;
+  /** Automatic rollback is on. */
+  readonly rollsBack: boolean;
+  readonly after: readonly AddonName[];
+}
+
+/** The index of a pack. Decisions never need the manifests themselves. */
+export interface Manifests {
+  /** Covers the key and digest of each member. */
+  readonly digest: Digest;
+  readonly members: ReadonlyMap<ObjectKey, Member>;
+}
+
+/** One manifest. */
+export interface Member {
+  readonly digest: Digest;
+  readonly file: string;
+  readonly role: "workload" | "crd" | "namespace" | "volume" | "other";
+  /** It contains a value that a chart has generated or looked up. */
+  readonly isGenerated?: boolean | undefined;
+  readonly isEnsureExists?: boolean | undefined;
+  /** The add-ons in the object's own `keelson.dev/after`. */
+  readonly after?: readonly AddonName[] | undefined;
+  /** Why its override cannot be merged. */
+  readonly error?: string | undefined;
+}
+
+/** `pre` and `post` are the install hooks, or the upgrade hooks if the render is an upgrade. */
+export type HookPhase = "pre" | "post" | "pre-delete" | "post-delete";
+export type HookCounts = Readonly<Record<HookPhase, number>>;
+
+/** The output of a package. A later render has a higher id. */
+export interface Render {
+  readonly id: number;
+  readonly input: Digest;
+  readonly manifests: Manifests;
+  readonly isUpgrade: boolean;
+  readonly hooks: HookCounts;
+  /** How many hooks have succeeded, or were skipped. */
+  readonly hooksDone: HookCounts;
+  /** The last `keelson refresh` before it was rendered. */
+  readonly refresh?: number | undefined;
+  /** The digest of the cluster's APIs, if the chart reads them. */
+  readonly apis?: Digest | undefined;
+  /** It was rendered because the APIs changed. No user has asked to remove the objects that it omits. */
+  readonly isForApis?: boolean | undefined;
+}
+
+/** A render or plain manifests, with the overrides merged. */
+export interface Version {
+  readonly id: string;
+  /** Identifies the files. Unlike `id`, it is equal for two renders of one input. */
+  readonly content: Digest;
+  readonly render?: number | undefined;
+  /** The package is `EnsureExists` and this is an upgrade, so it changes no existing object and runs no hook. */
+  readonly isDeferred?: boolean | undefined;
+  readonly manifests: Manifests;
+}
+
+/** One period in which a version was active. */
+export interface Entry {
+  readonly revision: number;
+  /** The revision that replaced it. */
+  readonly until?: number | undefined;
+  readonly version: Version;
+  /** The target of the rollback that activated it. */
+  readonly restores?: number | undefined;
+  /** All of its objects were in sync at some time. */
+  readonly wasApplied?: boolean | undefined;
+  readonly wasHealthy?: boolean | undefined;
+}
+
+/** One object of the set. */
+export interface Item {
+  readonly addon: AddonName;
+  /**
+   * The manifest that Keelson reconciles, or did until the removal. It differs from that of the owner's active version while
+   * the object waits, and is undefined if the object waits to be created.
+   */
+  readonly member: Member | undefined;
+  /** The revision in which the object joined the set. */
+  readonly since: number;
+  /** It did not exist before that revision. */
+  readonly wasCreated: boolean;
+  /** It has had another owner. */
+  readonly hasMoved?: boolean | undefined;
+  /** The last files that mentioned it protect it. That protection may not have reached the cluster. */
+  readonly isProtected?: boolean | undefined;
+  readonly removal?: Removal | undefined;
+}
+
+/** The owner's active version has dropped the object. */
+export interface Removal {
+  readonly revision: number;
+  /** The first generation of the change that removed it. */
+  readonly generation: number;
+  /** `files` includes rollbacks. */
+  readonly cause: "files" | "unmanaged" | "apis";
+}
+
+const NO_MANIFESTS: Manifests = { digest: "none", members: new Map() };
+
+/** The version of an add-on that is not installed. */
+export const NO_VERSION: Version = { id: "none", content: "none", manifests: NO_MANIFESTS };
+
+/** The version of a package with `mode: Unmanaged`. */
+export const UNMANAGED: Version = { id: "unmanaged", content: "unmanaged", manifests: NO_MANIFESTS };
+
+/** The state of a new set, and of one whose state is lost. */
+export const EMPTY_STATE: State = {
+  format: 2,
+  generation: 0,
+  digest: undefined,
+  settled: 0,
+  revision: 0,
+  revisedIn: 0,
+  lastRender: 0,
+  addons: new Map(),
+  inventory: new Map(),
+  rejected: [],
+};
+
+/** The version that Keelson reconciles. */
+export function activeOf({ history }: Addon): Version {
+  return history.at(-1)?.version ?? NO_VERSION;
+}
+
+/** Whether a version declares objects at all. */
+export function isInstalled({ id }: Version): boolean {
+  return id !== NO_VERSION.id && id !== UNMANAGED.id;
+}
+
+/** The kept render with this id. */
+export function renderOf({ renders }: Addon, id: number | undefined): Render | undefined {
+  return id === undefined ? undefined : renders.find((render) => render.id === id);
+}
+
+/** The entry that was active at a revision of the set. Undefined if it has expired. */
+export function entryAt({ history, firstRevision = Infinity }: Addon, revision: number): Entry | undefined {
+  if (revision < firstRevision) return { revision, version: NO_VERSION };
+  return history.find((entry) => entry.revision <= revision && revision < (entry.until ?? Infinity));
+}
+
+/** The manifest that Keelson reconciles for an object. */
+export function memberOf(item: Item | undefined): Member | undefined {
+  return item?.removal === undefined ? item?.member : undefined;
+}

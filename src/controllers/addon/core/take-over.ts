@@ -1,0 +1,61 @@
+// What a package has to do about objects that exist before it runs them.
+import { everyMember, someMember } from "./manifests.ts";
+import type { Claim } from "./ownership.ts";
+import { exists, type Situation } from "./situation.ts";
+import { activeOf, type Member, type ObjectKey, type Render, renderOf } from "./state.ts";
+import { isInSync } from "./wanted.ts";
+
+/** The objects that change their owner, and whose live generated values the render has to take first. */
+export function inheritedKeys({ state, cluster }: Situation, { name, version }: Claim): readonly ObjectKey[] {
+  const isOwn = (key: ObjectKey): boolean => {
+    const item = state.inventory.get(key);
+    return item?.addon === name && item.removal === undefined && item.member?.isGenerated === true;
+  };
+  return [...version.manifests.members]
+    .filter(([key, member]) => !isOwn(key) && cluster.hasOtherValues(key, member))
+    .map(([key]) => key);
+}
+
+/** Whether an installation finds all of its objects unchanged, so that it runs no hook. */
+export function isInstalledAlready(situation: Situation, claim: Claim): boolean {
+  const { addon, version } = claim;
+  const hasBegun =
+    renderOf(addon, version.render)?.hooksDone.pre !== 0 || situation.cluster.jobs.get(claim.name) !== undefined;
+  if (!(isInstallation(claim) || mayHaveRun(claim)) || version.render !== addon.next || hasBegun) return false;
+  const isEvidence = (_: ObjectKey, { role }: Member): boolean => role !== "crd" && role !== "namespace";
+  return (
+    someMember(version.manifests, isEvidence) &&
+    everyMember(version.manifests, (key, member) => isInSync(situation, key, member))
+  );
+}
+
+function mayHaveRun({ addon }: Claim): boolean {
+  return addon.isBehindFiles === true;
+}
+
+function isInstallation({ addon }: Claim): boolean {
+  return activeOf(addon).render === undefined;
+}
+
+/** Whether an installation would run hooks on, or generate values for, objects from elsewhere, and no user has accepted that. */
+export function needsAdoption(situation: Situation, claim: Claim): boolean {
+  const { name, addon, version } = claim;
+  const render = renderOf(addon, version.render);
+  if (render === undefined || !isInstallation(claim) || situation.requests.adopted.get(name) === render.input)
+    return false;
+  if (!hasSideEffects(render) || everyMember(version.manifests, (key, member) => isInSync(situation, key, member)))
+    return false;
+  return someMember(version.manifests, (key, member) => isForeign(situation, key, member));
+}
+
+function hasSideEffects({ hooks, hooksDone, manifests }: Render): boolean {
+  return (
+    hooks.pre + hooks.post > hooksDone.pre + hooksDone.post ||
+    someMember(manifests, (_, { isGenerated }) => isGenerated === true)
+  );
+}
+
+/** CRDs, Namespaces and volumes are commonly left behind or shared, so they say nothing about an earlier installation. */
+function isForeign(situation: Situation, key: ObjectKey, { role }: Member): boolean {
+  return (role === "workload" || role === "other") && exists(situation, key) && !situation.state.inventory.has(key);
+}

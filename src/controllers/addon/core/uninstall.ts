@@ -1,0 +1,111 @@
+// Removes a package: confirmation, pre-delete hooks, deletions, post-delete hooks.
+import type { Draft } from "./draft.ts";
+import { nextHook, skipHooks } from "./hooks.ts";
+import { isConfirmed, type Verdict, verdictOn } from "./removal.ts";
+import { exists, type Hook, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { activeOf, isInstalled, NO_VERSION, type ObjectKey, type Render, renderOf } from "./state.ts";
+
+/** A package that was removed from the source, with its last render. */
+interface Removal extends Named {
+  readonly render: Render;
+  readonly workloads: readonly ObjectKey[];
+}
+
+function removalOf(situation: Situation, subject: Named | undefined): Removal | undefined {
+  if (subject === undefined || !isLeaving(situation, subject)) return undefined;
+  const { version } = subject.addon.history.findLast((entry) => isInstalled(entry.version)) ?? {};
+  const render = renderOf(subject.addon, version?.render);
+  const workloads = [...(version?.manifests.members ?? [])]
+    .filter(([, { role }]) => role === "workload")
+    .map(([key]) => key);
+  return render && { ...subject, render, workloads };
+}
+
+/** A rollback to before an installation is no uninstall. */
+function isLeaving(situation: Situation, { name, addon }: Named): boolean {
+  return (
+    addon.source === undefined &&
+    activeOf(addon).id === NO_VERSION.id &&
+    pinOf(situation, name) === undefined &&
+    !isFrozen(situation, name)
+  );
+}
+
+function runsDeleteHooks(situation: Situation, removal: Removal): boolean {
+  const { addon, render } = removal;
+  return (
+    render.hooks["pre-delete"] + render.hooks["post-delete"] > 0 &&
+    !addon.settings.skipsHooks &&
+    !hasSuccessor(situation, removal)
+  );
+}
+
+/** If other add-ons run or mention all of its workloads, as after a rename, delete hooks could destroy their data. */
+function hasSuccessor({ state }: Situation, { name, workloads }: Removal): boolean {
+  const isTaken = (key: ObjectKey): boolean =>
+    (state.inventory.get(key)?.addon ?? name) !== name ||
+    [...state.addons.values()].some(({ source }) => source?.mentions.has(key));
+  return workloads.length > 0 && workloads.every(isTaken);
+}
+
+/** Why an object waits for the uninstall of its package to begin. */
+export function uninstallVerdict(situation: Situation, key: ObjectKey): Verdict | undefined {
+  const removal = removalOf(situation, named(situation.state, situation.state.inventory.get(key)?.addon));
+  if (removal === undefined || removal.addon.isUninstalled === true || !beginsUninstall(situation, removal, key))
+    return undefined;
+  if (needsConfirmation(situation, removal, key))
+    return { effect: "confirm", rule: "package-hold", addon: removal.name };
+  return { effect: "delay", rule: "hooks-first", addon: removal.name };
+}
+
+/** A package without delete hooks continues if it returns, until one of its workloads is deleted. */
+function beginsUninstall(situation: Situation, removal: Removal, key: ObjectKey): boolean {
+  return removal.workloads.length === 0 || removal.workloads.includes(key) || runsDeleteHooks(situation, removal);
+}
+
+function needsConfirmation(situation: Situation, removal: Removal, key: ObjectKey): boolean {
+  return runsDeleteHooks(situation, removal) && !isConfirmed(situation, key);
+}
+
+function deletable(draft: Draft, { name }: Named): readonly ObjectKey[] {
+  const { situation } = draft;
+  const keys = draft.itemsOf(name).map(([key]) => key);
+  return keys.filter(
+    (key) => exists(situation, key) && verdictOn(situation, key) === undefined && !situation.cluster.isHeld(key),
+  );
+}
+
+function isDue(draft: Draft, removal: Removal): boolean {
+  return deletable(draft, removal).some((key) => uninstallVerdict(draft.situation, key)?.effect === "delay");
+}
+
+/** The delete hook that has to run now. */
+export function deleteHookOf(draft: Draft, subject: Named): Hook | undefined {
+  const removal = removalOf(draft.situation, subject);
+  if (removal === undefined || draft.situation.cluster.jobs.get(subject.name) !== undefined) return undefined;
+  if (subject.addon.isUninstalled === true)
+    return isDeleting(draft, removal) ? undefined : nextHook(removal.render, "post-delete");
+  return runsDeleteHooks(draft.situation, removal) && isDue(draft, removal)
+    ? nextHook(removal.render, "pre-delete")
+    : undefined;
+}
+
+/** Post-delete hooks wait for all deletions, except for those that a user has yet to confirm. */
+function isDeleting(draft: Draft, { name }: Removal): boolean {
+  const { situation } = draft;
+  return draft.itemsOf(name).some(([key, { member }]) => {
+    if (!exists(situation, key) || situation.cluster.isHeld(key)) return false;
+    const effect = verdictOn(situation, key)?.effect;
+    return effect === undefined || effect === "delay" || (effect === "wait" && member?.role === "workload");
+  });
+}
+
+/** Stores that a package is uninstalled, before the first deletion that ends it. */
+export function beginUninstall(draft: Draft, subject: Named): void {
+  const removal = removalOf(draft.situation, subject);
+  if (removal === undefined || subject.addon.isUninstalled === true || !isDue(draft, removal)) return;
+  if (!runsDeleteHooks(draft.situation, removal))
+    skipHooks(draft, [subject.name, removal.render.id], ["pre-delete", "post-delete"]);
+  else if (nextHook(removal.render, "pre-delete") !== undefined) return;
+  draft.editAddon(subject.name, () => ({ isUninstalled: true }));
+}

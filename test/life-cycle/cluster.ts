@@ -1,0 +1,274 @@
+// An abstract cluster with three nodes. It asks the core which requests the leader may make, and performs one at a time.
+import * as core from "../../src/controllers/addon/core/index.ts";
+import {
+  CHART,
+  type Directory,
+  declared,
+  generated,
+  hasTrait,
+  kindOf,
+  manifestsOf,
+  merge,
+  read,
+  render,
+} from "./files.ts";
+
+export const NODES: readonly string[] = ["n1", "n2", "n3"];
+
+/** The limits are low, so that histories cross them. */
+export const LIMITS: core.Situation["limits"] = { revisions: 6, versions: 3 };
+
+export interface Live {
+  readonly content: string;
+  readonly uid: string;
+  /** The package label. */
+  readonly label?: string | undefined;
+  readonly isOrphaned?: boolean;
+  readonly stamp?: string | undefined;
+}
+
+/** The control ConfigMap. */
+export class Control implements core.Requests {
+  setPin: number | undefined;
+  pins: Map<string, number> = new Map();
+  pausedAddons: Set<string> = new Set();
+  pausedFiles: Set<string> = new Set();
+  pausedObjects: Set<string> = new Set();
+  invalid: Set<string> = new Set();
+  allowed: Set<string> = new Set();
+  refresh: Map<string, number> = new Map();
+  adopted: Map<string, string> = new Map();
+  confirmed: Set<string> = new Set();
+  acceptAgain: number | undefined;
+}
+
+/** One request to the API server, or the end of a Job. Writes of the state and deletions have preconditions. */
+export type Request =
+  | { readonly kind: "store"; readonly before: core.State; readonly state: core.State }
+  | { readonly kind: "report"; readonly node: string; readonly entry: core.NodeEntry }
+  | {
+      readonly kind: "apply";
+      readonly key: string;
+      readonly content: string;
+      readonly addon: string;
+      readonly stamp?: string;
+    }
+  | { readonly kind: "delete" | "orphan"; readonly key: string; readonly seen: Live }
+  | { readonly kind: "job-ends" | "back-off-ends"; readonly addon: string }
+  | core.Task;
+
+/** What the leader's timers say at one moment. */
+export interface Timers {
+  readonly isSettled: boolean;
+  /** The timeouts of upgrades and the back-offs of hooks have passed. */
+  readonly areOverdue: boolean;
+  readonly isRevisionOpen: boolean;
+}
+
+export const CALM: Timers = { isSettled: true, areOverdue: false, isRevisionOpen: false };
+
+export class Cluster {
+  state: core.State = core.EMPTY_STATE;
+  control: Control = new Control();
+  nodes: Map<string, core.NodeEntry> = new Map();
+  live: Map<string, Live> = new Map();
+  jobs: Map<string, core.HookJob> = new Map();
+  apis = "old";
+  /** The add-ons whose Pods crash although they were healthy. */
+  crashing: Set<string> = new Set();
+  /** Every directory so far, and the index of the one that each node has. */
+  releases: Directory[] = [{}];
+  has: Record<string, number> = { n1: 0, n2: 0, n3: 0 };
+  down: Set<string> = new Set();
+  leader = "n1";
+  clock = 0;
+  /** What has happened to objects and hooks, without generated values. */
+  effects: string[] = [];
+
+  get up(): string[] {
+    return NODES.filter((node) => !this.down.has(node));
+  }
+
+  directoryOf(node: string): Directory {
+    return this.releases[this.has[node]!]!;
+  }
+
+  /** A copy on which requests can be tried. */
+  copy(): Cluster {
+    return Object.assign(new Cluster(), this, {
+      nodes: new Map(this.nodes),
+      live: new Map(this.live),
+      jobs: new Map(this.jobs),
+      effects: [],
+    });
+  }
+
+  situation({ isSettled, areOverdue, isRevisionOpen }: Timers = CALM): core.Situation {
+    const { state, control, live, nodes, apis } = this;
+    const files = read(this.directoryOf(this.leader));
+    const situation: core.Situation = {
+      state,
+      requests: control,
+      merge,
+      limits: LIMITS,
+      leader: { files, node: this.leader, nodes, isSettled, isComplete: () => isSettled, isRevisionOpen },
+      cluster: {
+        apis,
+        uidOf: (key) => live.get(key)?.uid,
+        isManaged: (key) => live.has(key) && !live.get(key)!.isOrphaned,
+        matches: (key, { digest }) => live.get(key)?.content === digest,
+        hasOtherValues: (key, { digest, isGenerated }) =>
+          isGenerated === true && (generated(live.get(key)?.content) ?? generated(digest)) !== generated(digest),
+        isReady: (key) => this.isReady(key),
+        isHeld: (key) => this.isHeld(situation, key),
+        stampOn: (key) => live.get(key)?.stamp,
+        labelledAs: (name) => [...live].filter(([, { label }]) => label === name).map(([key]) => key),
+        jobs: this.jobs,
+        healthOf: (name, revision) => this.#healthOf(name, revision, areOverdue),
+      },
+    };
+    return situation;
+  }
+
+  isReady(key: string): boolean {
+    return this.live.get(key)?.content.startsWith("sick") === false;
+  }
+
+  /** Stands for the prune rules about the cluster: protections, and the data of a package. */
+  isHeld(situation: core.Situation, key: string): boolean {
+    if (/,(keep|ensure)/.test(this.live.get(key)!.content)) return true;
+    const isData = this.state.inventory.get(key)?.member?.file.startsWith(CHART) && /^(pvc|crd)/.test(key);
+    return isData === true && !this.control.confirmed.has(core.confirmationOf(situation, key));
+  }
+
+  #healthOf(name: string, revision: number, areOverdue: boolean): "healthy" | "failed" | "unknown" {
+    const entry = this.state.addons.get(name)?.history.at(-1);
+    if (entry?.revision !== revision) return "unknown";
+    if (areOverdue && (entry.wasHealthy !== true || this.crashing.has(name))) return "failed";
+    return [...entry.version.manifests.members.keys()].every((key) => this.isReady(key)) ? "healthy" : "unknown";
+  }
+
+  /** The live objects that the prune rules look at. */
+  get removed(): string[] {
+    const isDesired = (key: string) =>
+      this.state.inventory.has(key) && this.state.inventory.get(key)!.removal === undefined;
+    return [...this.live].filter(([key, { isOrphaned }]) => !isOrphaned && !isDesired(key)).map(([key]) => key);
+  }
+
+  /** Every request that may be made now. The leader decides about `names`, or else about all add-ons. */
+  enabled(timers: Timers, names?: readonly string[]): Request[] {
+    const situation = this.situation(timers);
+    const requests: Request[] = [
+      ...core.tasksOf(situation),
+      ...this.#objectRequests(situation),
+      ...this.#reports(situation),
+    ];
+    const state = core.advance(situation, names && { addons: names, objects: [] });
+    if (state !== this.state) requests.push({ kind: "store", before: this.state, state });
+    for (const [addon, { status }] of this.jobs)
+      if (status === "running") requests.push({ kind: "job-ends", addon });
+      else if (status === "failed" && timers.areOverdue) requests.push({ kind: "back-off-ends", addon });
+    return requests;
+  }
+
+  #objectRequests(situation: core.Situation): Request[] {
+    const requests: Request[] = [];
+    for (const [key, { addon }] of this.state.inventory) {
+      const content = core.writeOf(situation, key)?.digest;
+      // The API server rejects an invalid manifest.
+      if (content !== undefined && !content.startsWith("invalid"))
+        requests.push({ kind: "apply", key, content, addon });
+    }
+    for (const key of this.removed) {
+      const [verdict, seen] = [core.pruneOf(situation, key), this.live.get(key)!];
+      if (verdict?.effect === "orphan") requests.push({ kind: "orphan", key, seen });
+      if (verdict === undefined && !this.isHeld(situation, key)) requests.push({ kind: "delete", key, seen });
+    }
+    return requests;
+  }
+
+  #reports(situation: core.Situation): Request[] {
+    return this.up.flatMap((node): Request | [] => {
+      const before = this.nodes.get(node);
+      const claim = node === this.leader ? core.claimOf(situation) : undefined;
+      const entry = claim ?? core.reportOf(this.state, read(this.directoryOf(node)).digest, before);
+      return entry.digest === before?.digest && entry.generation === before.generation
+        ? []
+        : { kind: "report", node, entry };
+    });
+  }
+
+  /** Runs the renderer. */
+  rendered(request: core.RenderRequest): core.Rendered {
+    const files = this.directoryOf(this.leader)[request.addon]!;
+    const fresh = (key: string) =>
+      (files.looksUp && generated(this.live.get(key)?.content)) || `${this.clock}${key.at(-1)}`;
+    if (request.purpose === "files") return render(files, this.apis, fresh);
+    const base = core.renderOf(this.state.addons.get(request.addon)!, request.base)!;
+    const contentOf = (key: string) => base.manifests.members.get(key)!.digest;
+    if (request.purpose === "apis") return render(files, this.apis, (key) => generated(contentOf(key))!);
+    const inherited = (key: string) => `${declared(contentOf(key))}#${generated(this.live.get(key)!.content)}`;
+    const objects = [...base.manifests.members.keys()].map((key) => [
+      key,
+      request.keys.includes(key) ? inherited(key) : contentOf(key),
+    ]);
+    return { manifests: manifestsOf(Object.fromEntries(objects), CHART), hooks: base.hooks, apis: base.apis };
+  }
+
+  /** Returns false if the API server refuses the request. */
+  perform(request: Request, jobFails = false): boolean {
+    this.clock++;
+    switch (request.kind) {
+      case "store":
+        if (this.state !== request.before) return false;
+        this.state = request.state;
+        return true;
+      case "render":
+        this.state = core.withRenders(this.situation(), [[request.request, this.rendered(request.request)]]);
+        return true;
+      case "report":
+        this.nodes.set(request.node, request.entry);
+        return true;
+      case "apply":
+        return this.#apply(request);
+      case "delete":
+      case "orphan":
+        if (this.live.get(request.key) !== request.seen) return false;
+        if (request.kind === "delete") this.live.delete(request.key);
+        else this.live.set(request.key, { ...request.seen, label: undefined, isOrphaned: true });
+        this.effects.push(`${request.kind} ${request.key}`);
+        return true;
+      case "start-hook":
+        if (this.jobs.has(request.addon)) return false;
+        this.jobs.set(request.addon, { ...request.hook, status: "running" });
+        this.effects.push(`hook ${request.addon} ${request.hook.phase}`);
+        return true;
+      case "delete-job":
+        return this.jobs.delete(request.addon);
+      default: {
+        const status = request.kind === "back-off-ends" ? "retry" : jobFails ? "failed" : "succeeded";
+        this.jobs.set(request.addon, { ...this.jobs.get(request.addon)!, status });
+        return true;
+      }
+    }
+  }
+
+  #apply({ key, content, addon, stamp }: Extract<Request, { kind: "apply" }>): boolean {
+    // An `EnsureExists` object is only created.
+    if (hasTrait(content, "ensure") && this.live.has(key)) return false;
+    const label = this.state.inventory.get(key)?.member?.file.startsWith(CHART) ? addon : undefined;
+    this.live.set(key, { content, uid: this.live.get(key)?.uid ?? `${kindOf(key)}-${this.clock}`, label, stamp });
+    this.effects.push(`apply ${key}=${declared(content)}`);
+    return true;
+  }
+
+  /** The engine also applies an object that only gets another label. That is no effect. */
+  relabel(): void {
+    for (const [key, object] of this.live) {
+      const item = this.state.inventory.get(key);
+      if (item === undefined || core.memberOf(item)?.digest !== object.content) continue;
+      const label = item.member!.file.startsWith(CHART) ? item.addon : undefined;
+      if (label !== object.label || object.isOrphaned) this.live.set(key, { ...object, label, isOrphaned: false });
+    }
+  }
+}

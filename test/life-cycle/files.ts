@@ -1,0 +1,159 @@
+// Abstract files of add-ons, and the stand-ins for the reader, the merge of overrides and Helm.
+//
+// A manifest is a short text: a value, then traits after commas, then a generated value after a "#". The key gives its kind.
+// Unlike the real search, the one for mentions is perfect.
+import * as core from "../../src/controllers/addon/core/index.ts";
+
+export type Objects = Record<string, string>;
+
+export interface AddonFiles {
+  isChart: boolean;
+  objects: Objects;
+  /** "disabled" removes the object, and "broken" cannot be merged. */
+  overrides: Objects;
+  /** If set, the add-on has an error, which hides these objects. */
+  unreadable?: string[] | undefined;
+  // The rest applies only to a chart.
+  after?: string | undefined;
+  mode?: core.Settings["mode"] | undefined;
+  /** Default: one pre and one post hook. */
+  hooks?: "none" | "delete" | undefined;
+  skipsHooks?: boolean | undefined;
+  /** Its Secrets keep their live values. */
+  looksUp?: boolean | undefined;
+  /** An object that it renders only if the cluster serves the API "new". */
+  forNewApi?: string | undefined;
+}
+
+export type Directory = Record<string, AddonFiles>;
+
+const ROLES = { deploy: "workload", crd: "crd", pvc: "volume", cm: "other", secret: "other" } as const;
+
+export const kindOf = (key: string): keyof typeof ROLES => /^[a-z]+/.exec(key)![0] as keyof typeof ROLES;
+export const declared = (content: string): string => content.split("#")[0]!;
+export const generated = (content: string | undefined): string | undefined => content?.split("#")[1];
+export const hasTrait = (content: string | undefined, trait: string): boolean =>
+  content?.includes(`,${trait}`) === true;
+
+export function textOf(objects: Objects): string {
+  return Object.keys(objects)
+    .sort()
+    .map((key) => `${key}=${objects[key]}`)
+    .join(" ");
+}
+
+export function inputOf(name: string, { objects, hooks, looksUp, forNewApi }: AddonFiles): string {
+  return `${name}(${textOf(objects)} ${hooks ?? ""}${looksUp ? " lookup" : ""}${forNewApi ?? ""})`;
+}
+
+export function modeOf(files: AddonFiles): core.Settings["mode"] {
+  return (files.isChart ? files.mode : undefined) ?? "Reconcile";
+}
+
+/** The keys that an add-on's files name. */
+export function keysOf(files: AddonFiles): string[] {
+  return [...Object.keys(files.objects), ...(files.isChart && files.forNewApi ? [files.forNewApi] : [])];
+}
+
+/** What an add-on's files ask for, without generated values. The checks use this, and not `merge`. */
+export function declaredBy(files: AddonFiles, apis: string): Objects {
+  if (modeOf(files) === "Unmanaged") return {};
+  const objects = { ...files.objects };
+  if (files.isChart && files.forNewApi && apis === "new") objects[files.forNewApi] = "1";
+  for (const key in objects) {
+    objects[key] = files.overrides[key] ?? objects[key]!;
+    if (objects[key] === "disabled") delete objects[key];
+    else if (modeOf(files) === "EnsureExists" && !hasTrait(objects[key], "ensure")) objects[key] += ",ensure";
+  }
+  return objects;
+}
+
+function memberOf(key: string, content: string, file: string): core.Member {
+  return {
+    digest: content,
+    file,
+    role: ROLES[kindOf(key)],
+    isGenerated: content.includes("#"),
+    isEnsureExists: hasTrait(content, "ensure"),
+    after: /,after=([a-z]+)/.exec(content)?.slice(1),
+    error: content.startsWith("broken") ? "it cannot be merged" : undefined,
+  };
+}
+
+export function manifestsOf(objects: Objects, folder: string): core.Manifests {
+  const members = Object.entries(objects).map(
+    ([key, text]) => [key, memberOf(key, text, `${folder}/${kindOf(key)}`)] as const,
+  );
+  return core.manifestsOf(members);
+}
+
+const readings = new WeakMap<Directory, core.Files>();
+
+/** Reads a directory, which must not change afterwards. */
+export function read(directory: Directory): core.Files {
+  if (readings.has(directory)) return readings.get(directory)!;
+  const names = Object.keys(directory).sort();
+  const addons = new Map(names.map((name) => [name, readAddon(name, directory[name]!)]));
+  const files = { digest: names.map((name) => `${name}:${addons.get(name)!.source.digest}`).join("; "), addons };
+  readings.set(directory, files);
+  return files;
+}
+
+function readAddon(name: string, files: AddonFiles): { source: core.Source; settings: core.Settings } {
+  const { isChart, objects, unreadable, after, skipsHooks = false } = files;
+  const readable = Object.fromEntries(Object.entries(objects).filter(([key]) => !unreadable?.includes(key)));
+  const own = isChart
+    ? `${inputOf(name, files)} ${modeOf(files)} ${after ?? ""}${skipsHooks ? " skip" : ""}`
+    : textOf(objects);
+  const overrides = textOf(files.overrides);
+  const source = {
+    digest: `${own}${overrides && ` + ${overrides}`}${unreadable ? ` !${unreadable}` : ""}`,
+    input: isChart && !unreadable ? inputOf(name, files) : undefined,
+    plain: isChart ? undefined : manifestsOf(readable, name),
+    overrides,
+    error: unreadable && "it has a typo",
+    mentions: new Set(keysOf(files)),
+    protects: new Set(Object.keys(readable).filter((key) => /,(keep|ensure)/.test(objects[key]!))),
+  };
+  // The settings of files with an error are wrong, as if its descriptor had been cut off.
+  const isRead = isChart && !unreadable;
+  const settings = {
+    mode: isRead ? modeOf(files) : "Reconcile",
+    skipsHooks: isRead && skipsHooks,
+    rollsBack: true,
+    after: isRead && after ? [after] : [],
+  };
+  return { source, settings };
+}
+
+const merged = new WeakMap<core.Manifests, Map<string, core.Manifests>>();
+
+export const merge: core.Situation["merge"] = (base, overrides, mode) => {
+  if (overrides === "" && mode === "Reconcile") return base;
+  const cache = merged.get(base) ?? new Map<string, core.Manifests>();
+  merged.set(base, cache);
+  if (!cache.has(overrides + mode)) {
+    const patches = Object.fromEntries(overrides.split(" ").map((each) => each.split(/=(.*)/)));
+    const members = [...base.members].flatMap(([key, { digest, file }]) => {
+      const content: string = patches[key] ?? digest;
+      const isMarked = mode !== "EnsureExists" || hasTrait(content, "ensure");
+      return content === "disabled"
+        ? []
+        : [[key, memberOf(key, isMarked ? content : content.replace(/#|$/, ",ensure$&"), file)] as const];
+    });
+    cache.set(overrides + mode, core.manifestsOf(members));
+  }
+  return cache.get(overrides + mode)!;
+};
+
+/** The folder of a chart's manifests. */
+export const CHART = "chart";
+
+/** Stands for `helm template`. `generate` gives the generated value of a Secret. */
+export function render(files: AddonFiles, apis: string, generate: (key: string) => string): core.Rendered {
+  const objects = { ...files.objects, ...(files.forNewApi && apis === "new" && { [files.forNewApi]: "1" }) };
+  for (const key in objects) if (kindOf(key) === "secret") objects[key] += `#${generate(key)}`;
+  const [own, deletes] = [files.hooks === "none" ? 0 : 1, files.hooks === "delete" ? 1 : 0];
+  const hooks = { pre: own, post: own, "pre-delete": deletes, "post-delete": deletes };
+  return { manifests: manifestsOf(objects, CHART), hooks, apis: files.forNewApi && apis };
+}

@@ -1,0 +1,132 @@
+// The state is lost, restored or unwritable, and must not grow.
+import * as core from "../../../src/controllers/addon/core/index.ts";
+import { LIMITS, NODES } from "../cluster.ts";
+import { chart, plain, type Scenario } from "./stage.ts";
+
+export const STATE_SCENARIOS: Record<string, Scenario> = {
+  "after lost state, the leader asks": (stage) => {
+    const { cm, spare, deploy } = stage.keys;
+    const { world } = stage;
+    stage.add({ [stage.extra]: plain({ [cm]: "1" }), [stage.other]: chart({ [deploy]: "1", [spare]: "1" }) });
+    world.lose(core.EMPTY_STATE, true);
+    stage.add({ [stage.other]: chart({ [deploy]: "2" }, { unreadable: [] }) });
+    stage.confirm();
+    stage.add({ [stage.other]: chart({ [deploy]: "2" }) });
+    stage.expect(
+      stage.contentOf(cm) && stage.contentOf(spare) && stage.contentOf(deploy) === "1",
+      stage.snapshot([cm, spare, deploy]),
+    );
+    world.adopt();
+    stage.confirm();
+    stage.expect(!stage.contentOf(cm) && stage.contentOf(deploy) === "2", stage.snapshot([cm, deploy]));
+  },
+
+  "a pin that has outlived the state says so": (stage) => {
+    stage.pin(stage.name, stage.revision);
+    stage.world.lose(core.EMPTY_STATE);
+    stage.settle();
+    stage.expect(stage.world.reasonOf(stage.name) === "pin-expired", `${stage.world.reasonOf(stage.name)}`);
+  },
+
+  "a chart without hooks and generated values takes objects over without asking": (stage) => {
+    const { deploy } = stage.keys;
+    stage.cluster.live.set(deploy, { content: "1", uid: deploy, isOrphaned: true });
+    stage.install(chart({ [deploy]: "2" }, { hooks: "none" }));
+    stage.expect(stage.contentOf(deploy) === "2", "it waits");
+  },
+
+  "an outdated backup undoes nothing": (stage) => {
+    const { cm, secret, spare } = stage.keys;
+    const { cluster, world } = stage;
+    const first = chart({ [secret]: "1" }, { looksUp: true });
+    stage.add({ [stage.extra]: first, [stage.other]: plain({ [cm]: "1" }) });
+    const backup = cluster.state;
+    const edits = [
+      { objects: { [secret]: "2" } },
+      { objects: { [secret]: "1", [spare]: "1" } },
+      { hooks: "delete" as const },
+    ];
+    const second = { ...first, ...world.random.pick(edits) };
+    stage.add({ [stage.extra]: second, [stage.other]: plain({ [cm]: "2" }) });
+    cluster.control.refresh.set(stage.name, cluster.clock);
+    const effects = stage.effectsOf(() => {
+      world.lose(core.asRestored(backup));
+      stage.settle();
+    });
+    stage.expect(effects.length === 0, effects.join());
+  },
+
+  "a current backup keeps the history, and the values of lost objects": (stage) => {
+    const { secret, pvc } = stage.keys;
+    const { cluster, world } = stage;
+    const first = stage.install(chart({ [secret]: "1", [pvc]: "1" }));
+    stage.install(chart({ [secret]: "2", [pvc]: "1" }));
+    const value = stage.contentOf(secret);
+    if (world.random.chance(0.5)) world.deleteByHand(secret);
+    world.lose(core.asRestored(cluster.state));
+    stage.expect(
+      stage.hooksOf(() => stage.settle()) === "" && stage.contentOf(secret) === value,
+      "it was installed again",
+    );
+    stage.expect(stage.targetOf(stage.extra) === first, "its history is lost");
+  },
+
+  "plain files are applied while the state is unwritable, and stay": (stage) => {
+    const { cm, spare, deploy } = stage.keys;
+    const { cluster, world } = stage;
+    const before = { [stage.extra]: plain({ [cm]: "1", [spare]: "1" }), [stage.other]: chart({ [deploy]: "1" }) };
+    stage.add(before);
+    const after = {
+      [stage.extra]: plain({ [cm]: "2" }),
+      [stage.other]: { ...before[stage.other]!, overrides: { [deploy]: "2" } },
+    };
+    world.release({ ...stage.base, ...after }, [cluster.leader]);
+    const effects = stage.effectsOf(() => {
+      world.applyUnsaved();
+      world.elect(NODES.find((node) => node !== cluster.leader));
+      world.settle();
+    });
+    stage.expect(effects.join() === `apply ${cm}=2`, effects.join());
+    world.retry();
+    stage.add(before);
+    stage.expect(stage.contentOf(cm) === "1", "a retry does not overwrite it");
+  },
+
+  "one change is one revision": (stage) => {
+    const { cm, spare, secret } = stage.keys;
+    const { cluster, world } = stage;
+    world.release({
+      ...stage.base,
+      [stage.extra]: plain({ [cm]: "1" }),
+      [stage.other]: plain({ [spare]: "1" }),
+      z: chart({ [secret]: "1" }, { hooks: "none" }),
+    });
+    const timers = { isSettled: true, areOverdue: false, isRevisionOpen: true };
+    for (let left = 100; left > 0 && cluster.enabled(timers).length > 0; left--)
+      world.send(cluster.enabled(timers)[0]!);
+    stage.expect(cluster.state.revision === stage.revision + 1, `${cluster.state.revision - stage.revision} revisions`);
+  },
+
+  "a removed add-on does not expire while it has an object": (stage) => {
+    const { cm, pvc } = stage.keys;
+    stage.add({ [stage.other]: chart({ [pvc]: "1" }) });
+    for (let at = 0; at <= LIMITS.revisions; at++) stage.install(plain({ [cm]: `${at}` }));
+    stage.expect(stage.cluster.state.addons.has(stage.other), "its volume has no owner");
+  },
+
+  "old versions and removed add-ons expire, but not before the set's revisions": (stage) => {
+    const { cm, spare, secret } = stage.keys;
+    const { cluster } = stage;
+    const installed = stage.add({ [stage.other]: plain({ [spare]: "1" }) });
+    for (let at = 1; at <= 2 * LIMITS.revisions; at++) {
+      stage.install(chart({ [cm]: `${at}`, [secret]: "1" }, { hooks: "none" }));
+      const { addons, revision } = cluster.state;
+      const oldest = Math.max(installed, revision - LIMITS.revisions + 1);
+      stage.expect(core.entryAt(addons.get(stage.extra)!, oldest), `revision ${oldest} has expired`);
+      stage.expect(oldest > installed || addons.has(stage.other), "the removed add-on has expired");
+    }
+    const { history, renders } = cluster.state.addons.get(stage.extra)!;
+    stage.expect(history.length <= LIMITS.revisions + 1 && renders.length <= history.length, "nothing expires");
+    stage.expect(!cluster.state.addons.has(stage.other), "the removed add-on stays");
+  },
+};
