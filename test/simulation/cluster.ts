@@ -38,6 +38,9 @@ export class Cluster {
   readonly #watchedCrds: Set<string> = new Set();
   readonly #stop = new AbortController();
 
+  /** How many objects the simulation has written, apart from their status. */
+  writes = 0;
+
   private constructor(machine: Machine, plane: Plane, client: KubeClient, log: (line: string) => void) {
     this.plane = plane;
     this.#client = client;
@@ -84,6 +87,7 @@ export class Cluster {
 
   /** Creates or updates an object, as `kubectl apply --server-side` does. */
   async apply(path: string, object: object, manager = "kubectl"): Promise<void> {
+    this.writes++;
     const headers = { "content-type": "application/apply-patch+yaml" };
     await this.#client.raw("PATCH", `${path}?fieldManager=${manager}&force=true`, {
       body: JSON.stringify(object),
@@ -92,15 +96,18 @@ export class Cluster {
   }
 
   async create(path: string, object: object): Promise<void> {
+    this.writes++;
     await this.#client.raw("POST", path, { body: JSON.stringify(object) });
   }
 
   async patch(path: string, patch: object): Promise<void> {
+    if (!path.endsWith("/status")) this.writes++;
     const headers = { "content-type": "application/merge-patch+json" };
     await this.#client.raw("PATCH", `${path}?fieldManager=kubectl-patch`, { body: JSON.stringify(patch), headers });
   }
 
   async delete(path: string): Promise<void> {
+    this.writes++;
     await this.#client.raw("DELETE", path).catch(unlessMissing);
   }
 

@@ -30,6 +30,8 @@ export interface History {
   readonly revisions: number;
   /** Set if the overrides are stored in environments: see environments.ts. */
   readonly hasEnvironments?: true;
+  /** The commit whose Keelson runs the calm cluster: see baseline.ts. Default: the working tree. */
+  readonly baseline?: string;
   /** See `Source.hasStorageClass`. */
   readonly hasStorageClass?: boolean;
   readonly addons: readonly Addon[];

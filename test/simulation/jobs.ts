@@ -5,6 +5,9 @@ import type { History } from "./history.ts";
 export interface Totals {
   readonly failed: number;
   readonly steps: number;
+  /** The kind of each step that was played, and of each that was skipped. */
+  readonly played: readonly string[];
+  readonly skipped: readonly string[];
   /** CPU time. */
   readonly seconds: number;
 }
@@ -29,8 +32,14 @@ export async function inJobs(
   const all = await Promise.all(
     Array.from({ length: jobs }, (_, job) => inChild(histories.filter((_, at) => at % jobs === job))),
   );
-  const sum = (key: keyof Totals): number => all.reduce((total, each) => total + each[key], 0);
-  return { failed: sum("failed"), steps: sum("steps"), seconds: sum("seconds") };
+  const sum = (key: "failed" | "steps" | "seconds"): number => all.reduce((total, each) => total + each[key], 0);
+  return {
+    failed: sum("failed"),
+    steps: sum("steps"),
+    seconds: sum("seconds"),
+    played: all.flatMap(({ played }) => played),
+    skipped: all.flatMap(({ skipped }) => skipped),
+  };
 }
 
 function inChild(share: readonly History[]): Promise<Totals> {

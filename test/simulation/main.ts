@@ -1,11 +1,13 @@
 // The program behind tools/simulate.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { parseArgs } from "node:util";
-import { type Choice, evenly, generate, type History, sweep } from "./history.ts";
+import { isDeepStrictEqual, parseArgs } from "node:util";
+import { beside } from "./baseline.ts";
+import { ENVIRONMENT_STEPS } from "./environments.ts";
+import { type Choice, evenly, generate, type History, type Step, sweep } from "./history.ts";
 import { inJobs, type Totals } from "./jobs.ts";
 import { VirtualMachine } from "./machine/virtual-machine.ts";
 import { mutate } from "./mutate.ts";
-import { ALL_STEPS, play, STEPS } from "./play.ts";
+import { play, STEPS } from "./play.ts";
 import { describeFailure, shrink } from "./shrink.ts";
 
 /** The directory for failure logs. Each failed simulation writes one file: its input (the `History`) as JSON, then its log. */
@@ -24,6 +26,8 @@ const { values } = parseArgs({
     shrink: { type: "boolean", default: false },
     "no-shrink": { type: "boolean", default: false },
     environments: { type: "boolean", default: false },
+    beside: { type: "string" },
+    "take-over": { type: "boolean", default: false },
     mutate: { type: "boolean", default: false },
     stored: { type: "boolean", default: false },
     log: { type: "boolean", default: false },
@@ -32,7 +36,7 @@ const { values } = parseArgs({
 const without = values.without.split(",");
 const skips = (name: string): boolean => without.includes(name);
 const hasLog = values.log || (values.replay !== undefined && !values.shrink);
-const available = values.environments ? ALL_STEPS : STEPS;
+const available = values.environments ? { ...STEPS, ...ENVIRONMENT_STEPS } : STEPS;
 const chosen =
   values.only === undefined ? available : evenly(values.only.split(",").map((name) => [name, stepNamed(name)]));
 const choices = Object.fromEntries(Object.entries(chosen).filter(([name]) => !skips(name)));
@@ -63,12 +67,20 @@ const cpuSeconds = (): number => (process.cpuUsage().user + process.cpuUsage().s
 
 async function playAll(share: readonly History[]): Promise<Totals> {
   const machine = new VirtualMachine();
-  const run = (history: History, log: (line: string) => void = () => {}) => play({ machine, history, skips, log });
+  const run = (history: History) => play({ machine, history, skips, log: () => {} });
+  const [played, skipped]: [string[], string[]] = [[], []];
+  const onStep = (step: Step, isSkipped: boolean) => (isSkipped ? skipped : played).push(step.do);
   const seen = new Set<string>();
   let [failed, steps] = [0, 0];
   for (const history of share) {
     const lines = [JSON.stringify(history)];
-    const failure = await run(history, hasLog ? console.log : (line) => lines.push(line));
+    const failure = await play({
+      machine,
+      history,
+      skips,
+      onStep,
+      log: hasLog ? console.log : (line) => lines.push(line),
+    });
     steps += failure?.steps ?? history.steps.length;
     if (failure === undefined) {
       console.log(`Seed ${history.seed} passes (${cpuSeconds().toFixed(1)} s of CPU time so far)`);
@@ -78,7 +90,9 @@ async function playAll(share: readonly History[]): Promise<Totals> {
     if (!hasLog) {
       mkdirSync(LOGS, { recursive: true });
       // Stored histories can share a seed.
-      const name = values.stored ? `${history.seed}-${stored.indexOf(history)}` : history.seed;
+      const name = values.stored
+        ? `${history.seed}-${histories.findIndex((each) => isDeepStrictEqual(each, history))}`
+        : history.seed;
       writeFileSync(`${LOGS}/${name}.log`, lines.join("\n"));
     }
     // Minimize a failure only if it looks new, because minimizing is slow. It is not new if an earlier failure broke the
@@ -90,11 +104,27 @@ async function playAll(share: readonly History[]): Promise<Totals> {
     else console.log(`${describeFailure(await shrink({ history, failure }, run))}\n`);
     seen.add(likeness);
   }
-  return { failed, steps, seconds: cpuSeconds() };
+  return { failed, steps, played, skipped, seconds: cpuSeconds() };
 }
 
-const histories = chooseHistories();
-const { failed, steps, seconds } = await inJobs(Number(values.jobs), histories, playAll);
+/** How many steps of each kind left no trace, the most frequent first. */
+function describeSkipped({ played, skipped }: Totals): string {
+  const countIn = (kinds: readonly string[], kind: string): number => kinds.filter((each) => each === kind).length;
+  const counts = [...new Set(skipped)]
+    .map((kind) => [kind, countIn(skipped, kind)] as const)
+    .sort(([, a], [, b]) => b - a);
+  const kinds = counts.map(([kind, count]) => `${kind} ${count}/${count + countIn(played, kind)}`);
+  return `${skipped.length} of ${skipped.length + played.length} steps were skipped: ${kinds.join(", ")}`;
+}
+
+const { beside: commit, "take-over": takesOver } = values;
+if (takesOver && commit === undefined) throw new Error("--take-over needs --beside COMMIT");
+const histories = chooseHistories().map((history) =>
+  commit === undefined ? history : beside(history, commit, takesOver),
+);
+const totals = await inJobs(Number(values.jobs), histories, playAll);
+const { failed, steps, seconds } = totals;
+if (totals.skipped.length > 0) console.log(describeSkipped(totals));
 const from = `${histories.length} histories from seed ${histories[0]?.seed}`;
 console.log(`${failed} of ${from} failed; ${steps} steps in ${seconds.toFixed(1)} s of CPU time`);
 process.exitCode = failed === 0 ? 0 : 1;

@@ -1,4 +1,6 @@
+import { haveSameItems } from "../../src/object/index.ts";
 import { BACKUP_STEPS } from "./backups.ts";
+import { answerQuestions, BASELINE_STEPS, useBaseline } from "./baseline.ts";
 import { BLOCKED_RETURNS } from "./blocked-returns.ts";
 import { checkEffects, checkOutcome, observe } from "./checks.ts";
 import { COMMAND_STEPS } from "./command-steps.ts";
@@ -57,8 +59,8 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...SINGLE_EDIT_STEPS,
 };
 
-/** All kinds of steps, including those that work only if `History.hasEnvironments` is set. */
-export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS };
+/** All kinds of steps, including those that need `History.hasEnvironments` or `History.baseline`. */
+export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS, ...BASELINE_STEPS };
 
 export interface Failure {
   readonly check: string;
@@ -85,15 +87,23 @@ export function play(options: SimulationOptions): Promise<Failure | undefined> {
   return machine.run(history.seed, async () => {
     const simulation = await Simulation.start(options);
     if (history.hasEnvironments) useEnvironments(simulation);
+    options.prepare?.(simulation);
     let steps = 0;
     try {
+      useBaseline(simulation, history);
       await runStep(simulation, () => install(simulation));
       for (const step of history.steps) {
         log(`\n=== ${++steps}: ${JSON.stringify(step)}`);
         const addon = history.addons.find(({ id }) => id === step.addon)!;
         const kind = ALL_STEPS[step.do]!;
+        let isSkipped = true;
         if (kind.fits?.(addon, step.how ?? "") !== false)
-          await runStep(simulation, () => kind.play(simulation, addon, step));
+          await runStep(simulation, async () => {
+            const before = simulation.trace;
+            await kind.play(simulation, addon, step);
+            isSkipped = haveSameItems(before, simulation.trace);
+          });
+        options.onStep?.(step, isSkipped);
       }
       return undefined;
     } catch (error) {
@@ -126,6 +136,7 @@ async function runStep(simulation: Simulation, act: () => Promise<unknown>): Pro
     } catch (error) {
       if (waitMs === undefined || !(error instanceof Violation)) throw error;
       await simulation.settle(waitMs);
+      await answerQuestions(simulation);
     }
   }
   await observe(simulation);

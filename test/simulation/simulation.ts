@@ -33,6 +33,10 @@ export interface SimulationOptions {
   /** Returns true if failures of the named check should be ignored. */
   readonly skips: (check: string) => boolean;
   readonly log: (line: string) => void;
+  /** Called for each step. A step is skipped if it makes no sense at its time, and then leaves no trace. */
+  readonly onStep?: (step: Step, isSkipped: boolean) => void;
+  /** Called before the installation. */
+  readonly prepare?: (simulation: Simulation) => void;
 }
 
 /**
@@ -98,6 +102,17 @@ export class Simulation {
 
   get source(): Source {
     return this.sources.at(-1)!;
+  }
+
+  /** Changes whenever a step does something, or prepares something for a later step. */
+  get trace(): readonly unknown[] {
+    const counts = this.worlds.flatMap(({ actions, cluster, onWrite, onAnyWrite }) => [
+      actions,
+      cluster.writes,
+      onWrite,
+      onAnyWrite,
+    ]);
+    return [...counts, this.delivery, this.offline];
   }
 
   /** Asserts a condition: throws a {@link Violation} if it is false, unless the options skip this check. */

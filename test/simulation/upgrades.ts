@@ -2,6 +2,7 @@
 // the leader at any time. That leader drops any fields of the stored state that it does not know.
 import { isPlain } from "./backups.ts";
 import type { Step } from "./history.ts";
+import { PREVIOUS_RELEASE } from "./machine/earlier-build.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
 import { type Addon, changed, has } from "./source.ts";
 import { change, edited } from "./source-steps.ts";
@@ -17,14 +18,15 @@ async function previousLeads(simulation: Simulation, addon: Addon, { how = "" }:
   const { disturbed: world, machine, source } = simulation;
   const { leader } = world;
   // Skip the step if there are pins, pauses or errors, because the previous release has its own bugs with those.
-  if (machine.previous === undefined || !isPlain(simulation)) return;
+  const previous = machine.programAt?.(PREVIOUS_RELEASE);
+  if (previous === undefined || !isPlain(simulation)) return;
   // It records a chart that fails to render like a revert, which makes the files of a node that is down look newer.
   const { isNodeDown } = world;
   // It can also count that chart as a part of the next change, whose prunes are then held.
   const removesObjects = how === "objects" || (has(addon, "versioned") && ["version", "image"].includes(how));
   if ((removesObjects || isNodeDown) && simulation.beliefs.hasBrokenNeighbour) return;
   await world.stop(leader);
-  world.start(leader, machine.previous);
+  world.start(leader, previous);
   await simulation.settle();
   if (how !== "idle") {
     simulation.delivery = undefined;

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { Cluster, pathOf, SYSTEM } from "./cluster.ts";
 import { type Delivery, deliveryOf, tinyAddon } from "./files.ts";
@@ -60,6 +61,12 @@ export class World {
   /** The output of each `keelson prune` so far. */
   readonly prunes: string[] = [];
   leader: Node;
+  /** The build of Keelson that daemons and commands use. */
+  program: Program;
+  /** How often the simulation has changed a file, run a command, or started or stopped a daemon. */
+  actions = 0;
+  /** Like `onWrite`, but steps do not replace it. */
+  onAnyWrite: (() => void) | undefined;
   /** Called after each write request of a daemon. */
   onWrite: ((node: Node, path: string) => void) | undefined;
   /** Hooks with which a test can change the files of each commit, and the environment variables of each process. */
@@ -80,6 +87,7 @@ export class World {
     this.#kubeconfig = cluster.plane.route().kubeconfig;
     this.nodes = Array.from({ length: options.nodes }, (_, at) => ({ name: `cp-${at + 1}`, files: {}, isDown: false }));
     this.leader = this.nodes[0]!;
+    this.program = options.machine.program;
   }
 
   static async start(options: WorldOptions): Promise<World> {
@@ -177,6 +185,7 @@ export class World {
     }
     for (const path of paths)
       if (node.files[path] !== files[path]) machine.write(this.directoryOf(node, path), files[path]!);
+    if (!isDeepStrictEqual(node.files, files)) this.actions++;
     node.files = files;
   }
 
@@ -193,14 +202,16 @@ export class World {
     await this.cluster.apply(`/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`, lease);
   }
 
-  start(node: Node, program: Program = this.#options.machine.program, variables: Record<string, string> = {}): void {
+  start(node: Node, program: Program = this.program, variables: Record<string, string> = {}): void {
     if (node.daemon !== undefined) return;
+    this.actions++;
     const { log, machine } = this.#options;
     const stop = new AbortController();
     const { kubeconfig, cut } = this.cluster.plane.route((path) => {
       if (stop.signal.aborted) return;
       this.#writes = [...this.#writes.slice(1 - LOOP.writes), machine.now()];
       this.onWrite?.(node, path);
+      if (program === this.program) this.onAnyWrite?.();
     });
     const print = (text: string): void =>
       void (stop.signal.aborted ? this.lastLogLines.push(text) : log(`${node.name}: ${text.trimEnd()}`));
@@ -216,6 +227,7 @@ export class World {
   async stop(node: Node): Promise<void> {
     const { daemon } = node;
     node.daemon = undefined;
+    if (daemon !== undefined) this.actions++;
     daemon?.stop.abort();
     await daemon?.ended;
   }
@@ -238,9 +250,10 @@ export class World {
 
   /** Runs a command in the checkout, or on a node. */
   async keelson(args: readonly string[], node: Node = this.checkout): Promise<Ran> {
-    const { machine, log } = this.#options;
+    const { log } = this.#options;
     let [out, err] = ["", ""];
-    const code = await machine.program.keelson({
+    this.actions++;
+    const code = await this.program.keelson({
       args,
       environment: this.#environment(node),
       hostname: node.name,

@@ -22,8 +22,8 @@ export interface Plane {
 /** The environment in which the simulation runs Keelson: time, files, programs and clusters. It can be virtual or real. */
 export interface Machine {
   readonly program: Program;
-  /** The previous release of Keelson. Undefined if this machine cannot run it. */
-  readonly previous?: Program | undefined;
+  /** Keelson as it was at a commit. Undefined if this machine cannot run that. */
+  programAt?(commit: string): Program | undefined;
   /** Whether `Plane.route` calls `onWrite`. */
   readonly reportsWrites?: boolean;
   /** An empty folder. */

@@ -5,10 +5,10 @@ import * as zlib from "node:zlib";
 import { memoizeByText } from "../../../src/object/index.ts";
 import { generator } from "../../seed.ts";
 import { setMaxListeners } from "./abort.ts";
+import { hasCommit, loadCommit } from "./earlier-build.ts";
 import { VirtualFiles } from "./files.ts";
 import { loadProgram, type Machine, type Plane, PROGRAM_URL, type Program } from "./machine.ts";
 import { VirtualNetwork } from "./network.ts";
-import { HAS_PREVIOUS_RELEASE, loadPreviousRelease } from "./previous-release.ts";
 import { childProcessModule, encrypt } from "./programs.ts";
 import { VirtualTime } from "./time.ts";
 
@@ -54,15 +54,16 @@ export class VirtualMachine implements Machine {
   readonly #files = new VirtualFiles(this.#time);
   readonly #network = new VirtualNetwork(this.#time, () => Math.floor(this.#random() ** 3 * 8));
   #random: () => number = generator(0);
-  #previous: Program | undefined;
+  readonly #builds = new Map<string, Program | undefined>();
 
   constructor() {
     this.program = loadProgram(this.#modules(), this.#globals());
   }
 
-  get previous(): Program | undefined {
-    if (HAS_PREVIOUS_RELEASE) this.#previous ??= loadPreviousRelease(this.#modules(), this.#globals());
-    return this.#previous;
+  programAt(commit: string): Program | undefined {
+    if (!this.#builds.has(commit))
+      this.#builds.set(commit, hasCommit(commit) ? loadCommit(commit, this.#modules(), this.#globals()) : undefined);
+    return this.#builds.get(commit);
   }
 
   run<T>(seed: number, work: () => Promise<T>): Promise<T> {
