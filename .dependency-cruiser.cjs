@@ -107,6 +107,7 @@ const engineRules = ENGINE.map((files, at) => ({
 const ADDON = [
   "core",
   "state",
+  "stored",
   "overrides",
   "candidates",
   "versions",

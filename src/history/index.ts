@@ -48,6 +48,7 @@ export {
 export { addedByOthers, isFromOtherAddon, readMembers } from "./object-origins.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
 export { OverrideStore, type StoredOverrides } from "./override-store.ts";
+export { packLines } from "./pack.ts";
 export type {
   Attempt,
   Capabilities,
@@ -85,10 +86,11 @@ export {
   setDigest,
 } from "./revision.ts";
 export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
-export type { IndexEntry } from "./revision-index.ts";
+export type { IndexEntry, PackRef } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
 export { failuresName, overridesName, renderName, SECRETS } from "./revision-secrets.ts";
 export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
+export { SecretStore } from "./secret-store.ts";
 export { unservedKinds } from "./served.ts";
 export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
 export { lastAppliedRender, pendingAddons, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

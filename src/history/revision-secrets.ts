@@ -33,6 +33,7 @@ const PACK_LABELS: Readonly<Record<PackKind, string>> = {
   plain: "keelson.dev/pack",
   packaged: "keelson.dev/package-pack",
   render: "keelson.dev/render-pack",
+  state: "keelson.dev/state-pack",
 };
 /**
  * The annotation that points to a second index, which lists the revision's objects that come from packages. That index is
@@ -68,9 +69,9 @@ export function revisionSelector(set: string): string {
 
 /**
  * The content of a pack (compressed text, stored in Secrets). `plain`: a revision's objects from plain manifests.
- * `packaged`: a revision's objects from packages. `render`: a package's stored render.
+ * `packaged`: a revision's objects from packages. `render`: a package's stored render. `state`: an update of the set's state.
  */
-export type PackKind = "plain" | "packaged" | "render";
+export type PackKind = "plain" | "packaged" | "render" | "state";
 
 /** The label selector for the Secrets that Keelson stores for an add-on set and that have `label`. */
 export function ownSelector(set: string, label: string): string {

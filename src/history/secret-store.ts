@@ -110,6 +110,13 @@ export class SecretStore {
     return { name, chunks: pieces };
   }
 
+  /** The names of the Secrets of all packs of this kind. */
+  async packSecrets(kind: PackKind, signal: AbortSignal): Promise<readonly string[]> {
+    return (await this.list(packSelector(this.#options.set, kind), signal)).flatMap(
+      ({ metadata }) => metadata.name ?? [],
+    );
+  }
+
   /** Deletes the Secrets of all packs (compressed texts) of this kind, except the packs named in `needed`. */
   async collectPacks(kind: PackKind, needed: ReadonlySet<string>, signal: AbortSignal): Promise<void> {
     for (const object of await this.list(packSelector(this.#options.set, kind), signal)) {

@@ -106,7 +106,7 @@ function unwritable(world: World): void {
 }
 
 /** Each history has its own size and mix of steps, so that rare combinations are frequent in some. */
-function playSteps(world: World, seed: number): void {
+export function playSteps(world: World, seed: number): void {
   const { cluster, random, judge } = world;
   const thinned = (list: readonly string[], kept: string) => {
     const dropped = random.some([...new Set(list)], random.pick([0.3, 0.6]));

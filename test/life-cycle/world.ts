@@ -31,6 +31,8 @@ export class World {
   keys: readonly string[] = [];
   edits: readonly string[] = [];
   backup: core.State | undefined;
+  /** Called with each state that is stored. */
+  onStore: ((state: core.State) => void) | undefined;
   #late: { readonly request: Request; readonly release: number; readonly at: number } | undefined;
 
   constructor(seed: number, counts: Map<string, number> = new Map(), log?: (line: string) => void) {
@@ -92,6 +94,7 @@ export class World {
     this.log?.(`    ${describe(request, cluster)}${isDone ? "" : " (refused)"}`);
     cluster.relabel();
     if (isDone) judge.after(request, release);
+    if (isDone && (request.kind === "store" || request.kind === "render")) this.onStore?.(cluster.state);
   }
 
   /** The core has no memory, so a failover only changes the leader's files. */

@@ -23,6 +23,7 @@ export {
   activeOf,
   EMPTY_STATE,
   entryAt,
+  type Item,
   type Manifests,
   type Member,
   memberOf,

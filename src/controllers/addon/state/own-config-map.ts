@@ -22,6 +22,7 @@ export interface OwnConfigMap {
   readonly data: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly resourceVersion: string | undefined;
+  readonly uid?: string | undefined;
   /** The field manager that last wrote each key, if managedFields show it. */
   readonly writers: ReadonlyMap<string, string>;
 }
@@ -105,8 +106,8 @@ export function parseOwn(object: KubeObject): OwnConfigMap {
     data[key] = Buffer.from(String(value), "base64").toString();
   for (const [key, value] of Object.entries(isJsonObject(raw) ? raw : {}))
     if (typeof value === "string") data[key] = value;
-  const { annotations = {}, resourceVersion } = object.metadata;
-  return { data, annotations, resourceVersion, writers: writersOf(object) };
+  const { annotations = {}, resourceVersion, uid } = object.metadata;
+  return { data, annotations, resourceVersion, uid, writers: writersOf(object) };
 }
 
 function writersOf({ metadata }: KubeObject): ReadonlyMap<string, string> {
