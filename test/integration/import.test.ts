@@ -22,6 +22,7 @@ import {
 } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, findBinaries } from "../control-plane/index.ts";
 import { hasPrograms } from "../delivery/programs.ts";
+import { startCrane } from "../delivery/registry.ts";
 import { itNightly } from "../it-nightly.ts";
 
 // Each test picks one name and uses it for its add-on set and its namespace.
@@ -50,6 +51,7 @@ const CHART: Files = { ...chartOf(TEMPLATE), "chart/values.yaml": "size: small\n
 const APIS = {
   HelmRelease: "helm.toolkit.fluxcd.io/v2",
   HelmRepository: "source.toolkit.fluxcd.io/v1",
+  OCIRepository: "source.toolkit.fluxcd.io/v1",
   Kustomization: "kustomize.toolkit.fluxcd.io/v1",
   HelmChart: "helm.cattle.io/v1",
   HelmChartConfig: "helm.cattle.io/v1",
@@ -179,7 +181,7 @@ describeWithControlPlane("keelson import", (plane) => {
   });
 
   it("carries a HelmRelease's Secrets, dependencies and post-renderers over, and hands over in a safe order", async () => {
-    const { install, put, run, yaml, leaks, follow, environment } = await fixture("flux");
+    const { install, put, run, root, yaml, leaks, follow, environment } = await fixture("flux");
     const patch = `- {op: add, path: /spec/template/spec/containers/0/args/-, value: two}
 - {op: remove, path: /spec/template/spec/containers/0/workingDir}`;
     const kustomize = {
@@ -244,7 +246,47 @@ describeWithControlPlane("keelson import", (plane) => {
     ]);
     expect(out).toContain("it depends on flux/stays, which is no package");
     expect(out).toMatch(/patch helmrelease app .*"suspend":true.*keelson apply.*delete helmrelease app /s);
+    // A further patch is applied, and those of the post-renderer are still not repeated.
+    const further = {
+      patch:
+        "{apiVersion: apps/v1, kind: DaemonSet, metadata: {name: app, annotations: {keelson.dev/ready-when: create}}}",
+    };
+    const edited = { ...yaml("app/keelson.yaml"), spec: { ...spec, patches: [...spec.patches, further] } };
+    writeFiles(root, { "app/keelson.yaml": JSON.stringify(edited) });
     await follow(out);
+    expect(await kubectl("", "get", "daemonset", "app", "-n", "flux", "-oyaml")).toContain("ready-when: create");
+  });
+
+  it.skipIf(!hasPrograms("crane"))(
+    "pulls the chart of an OCIRepository, whose digest Flux has put into the version",
+    async () => {
+      const { install, helm, put, run, yaml } = await fixture("oci");
+      const registry = await startCrane();
+      onTestFinished(() => registry.stop());
+      await helm(
+        "push",
+        join(folderOf({ "c.tgz": archiveOf(CHART) }), "c.tgz"),
+        `oci://${registry.host}`,
+        "--plain-http",
+      );
+      const url = `oci://${registry.host}/tiny`;
+      await put("OCIRepository", { name: "tiny" }, { spec: { url, ref: { semver: "1.x" } } });
+      await put("HelmRelease", { name: "pulled" }, { spec: { chartRef: { kind: "OCIRepository", name: "tiny" } } });
+      await install("pulled", {}, { chart: { ...CHART, ...chartOf(TEMPLATE, "1.0.0+0a1b2c3d4e5f") } });
+
+      expect(await run()).toMatchObject({ code: 0 });
+      expect(yaml("pulled/keelson.yaml").metadata.annotations).toEqual({ "source.keelson.dev/chart": url });
+    },
+  );
+
+  itNightly("rejects a secret default that came from outside the chart", async () => {
+    const { install, put, run, root } = await fixture("defaults");
+    await put("HelmRelease", { name: "own" }, { spec: { chart: { spec: { valuesFiles: ["../site.yaml"] } } } });
+    await install("own", {}, { chart: { ...CHART, "chart/values.yaml": `token: ${WORD}` } });
+
+    const { out } = await run("--repo", await serve(CHART));
+
+    expect([existsSync(root), out]).toEqual([false, expect.stringContaining("not imported: the secret value token")]);
   });
 
   it("reads a k3s HelmChart's own archive and Secrets, and leaves it unmanaged before it is deleted", async () => {

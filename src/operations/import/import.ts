@@ -13,7 +13,7 @@ import { type ChartSearch, findChart } from "./chart.ts";
 import { ClusterObjects, type Controller } from "./declaration.ts";
 import { encryptValues } from "./encrypt.ts";
 import { readInstalled } from "./installed.ts";
-import { differencesOf, isEmpty, type Parts, packageFiles } from "./package.ts";
+import { differencesOf, isEmpty, type Parts, packageFiles, requireOpenDefaults } from "./package.ts";
 import { idOf, type ListedRelease, type ReleaseName, selectReleases } from "./releases.ts";
 import { ownSecretName, pathsOf } from "./values.ts";
 
@@ -115,6 +115,7 @@ async function prepare(listed: ListedRelease, context: Context): Promise<Prepare
   const installed = await readInstalled(listed, context.cluster);
   const { revision, declared, values } = installed;
   const chart = await findChart(revision, declared, { ...search, folder });
+  requireOpenDefaults({ installed, chart });
   const differences = await differencesOf({ installed, chart }, { client, signal, settings: search.settings });
   // A values file cannot win over `valuesFrom`, so such values need a reference of their own.
   const sops =

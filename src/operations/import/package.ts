@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { previewTakeOver } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { AFTER_ANNOTATION, fieldOf, type JsonObject } from "../../object/index.ts";
-import type { RenderSettings } from "../../render/index.ts";
+import { AFTER_ANNOTATION, fieldOf, formatPath, type JsonObject, leavesOf } from "../../object/index.ts";
+import { type RenderSettings, readChartArchive } from "../../render/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import {
   DESCRIPTOR_API_VERSION,
@@ -17,6 +17,7 @@ import {
   parseDescriptor,
   type ValuesReference,
   withClusterValues,
+  withSubcharts,
 } from "../../source/index.ts";
 import type { AddedFile } from "../add/chart.ts";
 import { ORIGIN_ANNOTATION } from "../add/chart-origin.ts";
@@ -24,7 +25,7 @@ import { install } from "../add/files.ts";
 import type { FoundChart } from "./chart.ts";
 import type { Installed } from "./installed.ts";
 import { ownSecretName } from "./values.ts";
-import { formatValues, parseDocuments } from "./values-text.ts";
+import { formatValues, parseDocuments, parseValues } from "./values-text.ts";
 
 /** The parts of a package. */
 export interface Parts {
@@ -66,6 +67,23 @@ export function packageFiles({ installed, chart, encrypted, after = [] }: Parts)
   if (parsed.kind === "invalid")
     throw new KeelsonError("Refused", `its package would be invalid: ${parsed.errors[0]?.message}`);
   return [chart.archive, ...valuesFiles, descriptor];
+}
+
+/**
+ * Flux can take a chart's defaults from a file elsewhere in its Git repository. Unlike the chart's own files, that one may
+ * have secrets.
+ *
+ * @throws KeelsonError `Refused` if a secret default is not in the chart
+ */
+export function requireOpenDefaults({ installed, chart: { archive, defaults } }: Parts): void {
+  const secrets = leavesOf(defaults).filter(({ keys, value }) => installed.values.isSecret(value, keys));
+  if (secrets.length === 0) return;
+  const files = [...withSubcharts(readChartArchive(archive.bytes, archive.path))];
+  const known = leavesOf(files.map(([path, bytes]) => /\.(?:ya?ml|json)$/.test(path) && parseValues(bytes)));
+  const foreign = secrets.find(({ value }) => !known.some((each) => each.value === value));
+  if (foreign === undefined) return;
+  const message = `the secret value ${formatPath(foreign.keys)} comes from the chart's valuesFiles: move it to the HelmRelease's valuesFrom`;
+  throw new KeelsonError("Refused", message);
 }
 
 /** Lists how the package differs from the release and the cluster. Empty if the take-over changes nothing. */
