@@ -255,7 +255,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     rmSync(join(root, PATCH));
     write(at("one"));
 
-    expect((await run("plan DIR")).out.includes("runs the hook pre-upgrade")).toBe(isUpgraded);
+    expect((await run("plan DIR")).out.includes("creates 1 hook object")).toBe(isUpgraded);
   });
 
   it("that is reverted after a rollback has its overrides in the plan", async () => {

@@ -55,7 +55,7 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
     `${paint.strong(escapeControls(describeGroup(group)))}\n`,
     ...lines(chart === undefined ? some(imageChanges(steps)) : []),
     ...lines(some(chart?.values?.map(({ change, path }) => `${VALUE_VERBS[change]} the value ${path}`) ?? [])),
-    ...lines(chart?.hooks.map((hook) => `runs the hook ${hook}`) ?? []),
+    ...lines(describeHooks(chart?.hooks ?? [])),
     ...lines(objects("restarts", restarting), paint.warned),
     ...lines(chart?.generated.flatMap((field) => (replaced.includes(field) ? [] : `generates ${field}`)) ?? []),
     ...lines(
@@ -98,6 +98,19 @@ function listed(objects: readonly ObjectRef[], prefix: string, isComplete: boole
       return prefix + part.map((object, at) => (at === 0 ? describeRef(object) : object.name)).join(", ");
     }),
   );
+}
+
+/** Lists the hooks that run Pods, and counts the others by kind. Each hook is given as `EVENT KIND NAME`. */
+function describeHooks(hooks: readonly string[]): readonly string[] {
+  const runs = (hook: string): boolean => /^\S+ (?:Job|Pod) /.test(hook);
+  const others = hooks.filter((hook) => !runs(hook));
+  const byKind = new Map<string, string[]>();
+  for (const hook of others) append(byKind, hook.split(" ")[1] ?? "", hook);
+  const kinds = [...byKind].map(([kind, { length }]) => `${length} ${kind}`).join(", ");
+  return [
+    ...hooks.filter(runs).map((hook) => `runs the hook ${hook}`),
+    ...(others.length === 0 ? [] : [`creates ${countOf(others.length, "hook object")}: ${kinds}`]),
+  ];
 }
 
 function dataWarnings(deleted: readonly StepReport[]): readonly string[] {

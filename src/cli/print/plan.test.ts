@@ -244,6 +244,19 @@ describe("the plan of an upgrade", () => {
     ]);
   });
 
+  it("lists the hooks that run Pods, and counts the other hooks", () => {
+    const hooks = ["ServiceAccount a", "Role a", "Job create", "Role b", "Pod patch"].map(
+      (each) => `pre-upgrade ${each}`,
+    );
+    const packages = upgrade.packages?.map((each) => ({ ...each, hooks })) ?? [];
+
+    expect(printPlanMarkdown({ ...upgrade, packages }).match(/\w.*hook.*/g)).toEqual([
+      "runs the hook pre-upgrade Job create",
+      "runs the hook pre-upgrade Pod patch",
+      "creates 3 hook objects: 1 ServiceAccount, 2 Role",
+    ]);
+  });
+
   it.each([printed(upgrade), printPlanMarkdown(upgrade)])("shows a repeated change and a warning once (%#)", (text) => {
     expect(text.match(/db-2\.0\.0/g)).toHaveLength(1);
     expect(text.match(/is deprecated/g)).toHaveLength(1);
