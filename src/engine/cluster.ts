@@ -1,6 +1,6 @@
 import type { Clock, Watchdog } from "../async/index.ts";
 import type { ApiResource, KubeClient, Target } from "../kube/index.ts";
-import type { KubeObject, ObjectRef } from "../object/index.ts";
+import type { KubeObject, ObjectRef, SecretMask } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
 import { observe } from "./live/observe.ts";
 import type { LiveRecord } from "./live/record.ts";
@@ -21,8 +21,8 @@ export interface Cluster {
    * Reusing that summary avoids comparing thousands of objects with their manifests twice. Default: nothing is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
-  /** Masks Secret values in messages taken from an object's status. */
-  readonly maskSecrets?: (text: string) => string;
+  /** Returns the mask for the set's Secrets. */
+  readonly mask?: () => SecretMask;
 }
 
 export function targetOf(ref: ObjectRef): Target {
@@ -34,14 +34,21 @@ export function targetOf(ref: ObjectRef): Target {
  * in `desired`, not against the result of an earlier apply.
  */
 export async function recordOf(cluster: Cluster, object: KubeObject, desired?: DesiredObject): Promise<LiveRecord> {
-  const { identity, client, maskSecrets } = cluster;
+  const { identity, client } = cluster;
   const seen = desired === undefined ? undefined : cluster.seen?.(desired, object.metadata);
   if (seen !== undefined) return seen;
   const ref = desired?.ref;
   // Skip discovery for a CRD: every CRD write invalidates the discovery cache, and CRDs are only served as `v1`.
   const isCrd = object.apiVersion === "apiextensions.k8s.io/v1";
   const servedVersions = isCrd ? ["v1"] : ((ref && (await client.discovery.versions(ref))) ?? []);
-  return observe(object, { identity, desired, baseline: undefined, servedVersions, isSelected: true, maskSecrets });
+  return observe(object, {
+    identity,
+    desired,
+    baseline: undefined,
+    servedVersions,
+    isSelected: true,
+    mask: cluster.mask?.(),
+  });
 }
 
 /** Returns the API resource, in the API server's preferred version, for an object that is no longer desired. */

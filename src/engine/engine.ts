@@ -2,7 +2,7 @@ import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import type { ApiResource } from "../kube/index.ts";
 import { addonOf } from "../manifest/index.ts";
-import { groupKindKey } from "../object/index.ts";
+import { groupKindKey, type SecretMask } from "../object/index.ts";
 import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
@@ -240,6 +240,11 @@ export class Engine {
   /** Whether a failed object will be retried shortly (after a conflict) rather than after a long back-off. */
   hasQuickRetries(): boolean {
     return this.#scheduler.hasQuickRetries();
+  }
+
+  /** Masks the values of the set's Secrets in output. */
+  get mask(): SecretMask {
+    return this.#objects.mask;
   }
 
   /** The current desired set. */

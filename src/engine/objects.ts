@@ -1,6 +1,7 @@
 import type { WorkQueue } from "../async/index.ts";
 import type { KeelsonError } from "../errors/index.ts";
 import { addonOf } from "../manifest/index.ts";
+import type { SecretMask } from "../object/index.ts";
 import { decide, isLeavingJob, type ObjectFacts, staysEnsured } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, isLagging, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
@@ -64,8 +65,8 @@ export class Objects {
   readonly #failed: Set<Changing> = new Set();
   readonly #contested: Set<Changing> = new Set();
   #desired: DesiredSet = NOTHING_DESIRED;
-  /** Masks the values of the desired set's Secrets in a message from the cluster. */
-  maskSecrets: (text: string) => string = secretsMaskOf(NOTHING_DESIRED);
+  /** Masks the values of the Secrets in the desired set, and in the set before it. */
+  mask: SecretMask = secretsMaskOf();
   #pausedUntil: PausedUntil | undefined;
   #generation = 0;
   #verified: ReadonlySet<string> = new Set();
@@ -115,7 +116,7 @@ export class Objects {
   take(desired: DesiredSet, changed: Iterable<DesiredObject>): void {
     const before = this.#desired;
     this.#desired = desired;
-    this.maskSecrets = secretsMaskOf(desired);
+    this.mask = secretsMaskOf(desired, before);
     for (const key of before.objects.keys()) if (!desired.objects.has(key)) this.#declare(key, undefined);
     for (const object of changed) this.#declare(object.key, object);
     // Recompute the decisions for finished Jobs: a chart upgrade may rerun them even if their manifests are unchanged.

@@ -106,7 +106,7 @@ export function createParts(
   });
   const reachability = new Reachability(cluster, (isReachable, error) => engine.onReachable(isReachable, error));
   const seen: Cluster["seen"] = (desired, state) => watches.records.seen(desired, state);
-  const worker: Worker = new Worker({ ...cluster, seen, maskSecrets: (text) => objects.maskSecrets(text) }, options, {
+  const worker: Worker = new Worker({ ...cluster, seen, mask: () => objects.mask }, options, {
     objects,
     watches,
     judge,

@@ -1,29 +1,24 @@
-import { isMaskAnnotation, type KubeObject, maskedValuesOf, maskText, parseJson } from "../object/index.ts";
+import { KeelsonError } from "../errors/index.ts";
+import { secretMaskOf } from "../manifest/index.ts";
+import type { SecretMask } from "../object/index.ts";
 import type { DesiredSet } from "./desired.ts";
 
-/** Minimum length of a masked value. Shorter values, such as user names or ports, often occur in unrelated messages. */
-const MIN_LENGTH = 8;
-const MAX_REMEMBERED = 1_000;
+/** The mask for the Secrets of these sets. Any object, and its status, may repeat a value from a Secret. */
+export function secretsMaskOf(...sets: readonly Pick<DesiredSet, "objects">[]): SecretMask {
+  return secretMaskOf(sets.flatMap(({ objects }) => Array.from(objects.values(), ({ manifest }) => manifest)));
+}
 
-/**
- * Returns a function that masks the decrypted values of a set's Secrets in a text. Any object's status may quote a value
- * from a Secret that the object refers to.
- */
-export function secretsMaskOf({ objects }: Pick<DesiredSet, "objects">): (text: string) => string {
-  let values: readonly string[] | undefined;
-  // Cache the results, because thousands of objects report the same few messages.
-  const known = new Map<string, string>();
-  return (text) => {
-    values ??= [...objects.values()]
-      .filter(({ manifest }) => manifest.kind === "Secret" && Object.keys(manifest.annotations).some(isMaskAnnotation))
-      .flatMap(({ manifest: { body } }) => {
-        const { type: _, ...secret } = parseJson(body) as KubeObject;
-        return maskedValuesOf(secret as KubeObject);
-      })
-      .filter(({ length }) => length >= MIN_LENGTH);
-    if (known.size >= MAX_REMEMBERED) known.clear();
-    const masked = known.get(text) ?? maskText(text, values);
-    known.set(text, masked);
-    return masked;
-  };
+/** Masks an error of the API server or a webhook, which may quote the rejected value. */
+export function maskedError(error: KeelsonError, mask: SecretMask): KeelsonError {
+  const message = mask.text(error.message);
+  if (message === error.message) return error;
+  const { object, httpStatus, retryAfterMs, disposition } = error;
+  const causes = error.causes.map((each) => (each.message ? { ...each, message: mask.text(each.message) } : each));
+  return new KeelsonError(error.code, message, {
+    disposition,
+    causes,
+    ...(object !== undefined && { object }),
+    ...(httpStatus !== undefined && { httpStatus }),
+    ...(retryAfterMs !== undefined && { retryAfterMs }),
+  });
 }

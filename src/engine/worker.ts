@@ -20,6 +20,7 @@ import { conflictOf, noteRepair, type Repaired, type RepairHistory } from "./man
 import type { ObjectRow, Objects } from "./objects.ts";
 import { isNeeded, type RemovalJudge } from "./prune/removal-judge.ts";
 import { identityFor } from "./set.ts";
+import { maskedError } from "./set-secrets.ts";
 import { boundStep, describeReason, isConfirmable, recheckAt, refOfStep, type Step } from "./step.ts";
 
 /** The dependencies of a {@link Worker}. */
@@ -107,7 +108,10 @@ export class Worker {
       this.#ports.onChange(change);
     } catch (thrown) {
       if (isAborted(thrown) || term.aborted) return;
-      await this.#onFailure(step, asKeelsonError(thrown, step), { started, term });
+      await this.#onFailure(step, maskedError(asKeelsonError(thrown, step), this.#ports.objects.mask), {
+        started,
+        term,
+      });
     }
     this.#options.listener.onStatus();
   }
@@ -285,6 +289,7 @@ export class Worker {
 
   #changeOf(step: Step, started: number, result: Executed & { readonly error: KeelsonError | undefined }): Change {
     const { clock } = this.#cluster;
+    const { objects } = this.#ports;
     const { live, outcome, remarks, error, warnings } = result;
     return {
       key: step.key,
@@ -292,12 +297,12 @@ export class Worker {
       step,
       outcome,
       reason: this.#reasonOf(step, outcome),
-      fields: changedFields(step, this.#ports.objects.get(step.key)?.former),
+      fields: objects.mask.changes(changedFields(step, objects.get(step.key)?.former)),
       origin: "desired" in step ? failureOrigin(step.desired.manifest, error) : undefined,
       uid: live?.uid ?? ("live" in step ? step.live.uid : undefined),
       remarks,
       error,
-      warnings,
+      warnings: warnings?.map((text) => objects.mask.text(text)),
       ms: clock.monotonic() - started,
       at: clock.now(),
     };

@@ -85,7 +85,7 @@ export {
   type SetMember,
   setDigest,
 } from "./revision.ts";
-export { contentOf, diffRevisions, type RevisionChange } from "./revision-diff.ts";
+export { diffRevisions, maskOfRevisions, type RevisionChange } from "./revision-diff.ts";
 export type { IndexEntry, PackRef } from "./revision-index.ts";
 export { addonOfEntry } from "./revision-index.ts";
 export { failuresName, overridesName, renderName, SECRETS } from "./revision-secrets.ts";

@@ -1,5 +1,5 @@
-import { treeOf } from "../manifest/index.ts";
-import { type FieldChange, fieldDiff, type KubeObject, maskSecret, type ObjectRef, refKey } from "../object/index.ts";
+import { secretMaskOf, treeOf } from "../manifest/index.ts";
+import { type FieldChange, fieldDiff, type ObjectRef, refKey, type SecretMask } from "../object/index.ts";
 import { compareSets, type Revision, type RevisionObject, type SetMember } from "./revision.ts";
 
 /** One object that differs between two revisions. */
@@ -14,7 +14,11 @@ export interface RevisionChange {
 }
 
 /** The differences from `a` to `b`, sorted by object key. Pure. */
-export function diffRevisions(a: Revision, b: Revision): readonly RevisionChange[] {
+export function diffRevisions(
+  a: Revision,
+  b: Revision,
+  mask: SecretMask = maskOfRevisions(a, b),
+): readonly RevisionChange[] {
   const [before, after] = [byKey(a), byKey(b)];
   const { added, changed, removed } = compareSets(membersOf(before), membersOf(after));
   const changes = [
@@ -22,12 +26,15 @@ export function diffRevisions(a: Revision, b: Revision): readonly RevisionChange
     ...changed.map((key) => changeOf("changed", before.get(key), after.get(key))),
     ...removed.map((key) => changeOf("removed", before.get(key), undefined)),
   ];
-  return changes.flat().sort((one, other) => (refKey(one.ref) < refKey(other.ref) ? -1 : 1));
+  return changes
+    .flat()
+    .map((change) => ({ ...change, fields: mask.changes(change.fields) }))
+    .sort((one, other) => (refKey(one.ref) < refKey(other.ref) ? -1 : 1));
 }
 
-/** The parsed content of a revision's object, with Secret values masked. */
-export function contentOf(object: RevisionObject): KubeObject {
-  return maskSecret(treeOf(object.manifest));
+/** The mask for the Secrets in these revisions. */
+export function maskOfRevisions(...revisions: readonly Pick<Revision, "contents">[]): SecretMask {
+  return secretMaskOf(revisions.flatMap(({ contents }) => contents.map(({ manifest }) => manifest)));
 }
 
 function byKey({ contents }: Revision): ReadonlyMap<string, RevisionObject> {

@@ -75,14 +75,21 @@ export {
   mistypedMarks,
   protectionKeys,
 } from "./marks.ts";
-export { isSecret, maskSecret, maskSecretPair } from "./mask-secret.ts";
+export {
+  isSecret,
+  /** @internal For tests. */
+  maskSecret,
+  maskSecretPair,
+} from "./mask-secret.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
+export { CREDENTIAL_NAME, SecretMask } from "./mask-values.ts";
 export type { Leaf } from "./masked-fields.ts";
 export {
   isMaskAnnotation,
   leavesOf,
   MASKED_ANNOTATION,
   maskedLeaves,
+  maskedPaths,
   maskFields,
   withMaskedLeaves,
   withoutMasks,

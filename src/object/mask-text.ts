@@ -38,8 +38,8 @@ export function maskedValuesOf(object: KubeObject): readonly string[] {
 export function maskText(message: string, values: readonly unknown[]): string {
   if (values.length === 0) return message;
   const forms = [...new Set(values.map(String).flatMap(formsOf))];
-  const hidden = new Uint8Array(message.length);
-  const hide = (at: number, length: number): void => void hidden.fill(1, at, at + length);
+  const spans: (readonly [number, number])[] = [];
+  const hide = (at: number, length: number): void => void spans.push([at, length]);
   const runs = runsOf(message);
   for (const form of forms) {
     for (let at = message.indexOf(form); at >= 0; at = message.indexOf(form, at + 1)) hide(at, form.length);
@@ -51,6 +51,14 @@ export function maskText(message: string, values: readonly unknown[]): string {
   for (const pattern of [/[^\s"']{4,}/g, /[\p{L}\p{N}]{6,}/gu])
     for (const { 0: word, index = 0 } of message.matchAll(pattern))
       if (/[^a-z]/i.test(word) && forms.some((form) => form.includes(word))) hide(index, word.length);
+  return withoutSpans(message, spans);
+}
+
+/** Replaces these parts of a message with `***`. They may overlap. */
+export function withoutSpans(message: string, spans: readonly (readonly [at: number, length: number])[]): string {
+  if (spans.length === 0) return message;
+  const hidden = new Uint8Array(message.length);
+  for (const [at, length] of spans) hidden.fill(1, at, at + length);
   return message.replace(/./gs, (character, at: number) => {
     if (hidden[at] !== 1) return character;
     return hidden[at - 1] === 1 ? "" : "***";

@@ -108,6 +108,16 @@ export function maskFields(object: KubeObject, other?: KubeObject, isLater = fal
   return visit(object, isLater ? other : undefined, []) as KubeObject;
 }
 
+/** Whether the field at a formatted path, such as `spec.containers[name=a].env`, is, contains or is below a masked path. */
+export function overlapsMasked(formatted: string, paths: readonly string[]): boolean {
+  const names = formatted.replace(/\[("(?:[^"\\]|\\.)*")\]|\[[^\]]*\]/g, (_, name) =>
+    name ? `.${JSON.parse(name)}` : "",
+  );
+  // The key of a list item can contain a bracket. The rest of the path is then unknown, so judge by its start.
+  const path = `${pathOf([names.includes("]") ? formatted.replace(/\[.*/s, "") : names])}.`;
+  return paths.some((each) => path.startsWith(`${each}.`) || `${each}.`.startsWith(path));
+}
+
 function counterpart(item: unknown, at: number, list: unknown): unknown {
   if (!Array.isArray(list)) return undefined;
   const name = fieldOf(item, "name");

@@ -13,6 +13,8 @@ interface ClusterView {
   readonly crds?: PromisedCrds;
   /** Called when Helm reads objects from the cluster, which happens only if the chart calls `lookup`. */
   readonly onLookup?: () => void;
+  /** Gets each response to a `lookup`, and returns the response for Helm. */
+  readonly mapLookup?: ((body: string) => string) | undefined;
 }
 
 /**
@@ -60,7 +62,13 @@ export async function withApiGateway<T>(
 async function read(
   url: string,
   accepted: string,
-  { client, crds, onLookup, workspace: { signal, secrets } }: ClusterView & { readonly workspace: Workspace },
+  {
+    client,
+    crds,
+    onLookup,
+    mapLookup,
+    workspace: { signal, secrets },
+  }: ClusterView & { readonly workspace: Workspace },
 ): Promise<RawResponse> {
   const accept =
     accepted
@@ -68,12 +76,14 @@ async function read(
       .filter((type) => type.includes("json"))
       .join(",") || "application/json";
   const [path = ""] = url.split("?");
-  if (/^\/(?:api|apis\/[^/]+)\/[^/]+\/./.test(path)) onLookup?.();
+  const isLookup = /^\/(?:api|apis\/[^/]+)\/[^/]+\/./.test(path);
+  if (isLookup) onLookup?.();
   const promised = (body?: string): string | undefined => JSON.stringify(crds?.respond(path, body));
   try {
     const response = await client.raw("GET", url, { headers: { accept }, signal, once: true });
     if (path.includes("/secrets")) secrets.addObject(JSON.parse(response.body));
-    return { ...response, body: promised(response.body) ?? response.body };
+    const body = promised(response.body) ?? response.body;
+    return { ...response, body: isLookup && mapLookup ? mapLookup(body) : body };
   } catch (error) {
     const status = (isKeelsonError(error) ? error.httpStatus : undefined) ?? 502;
     const body = status === 404 ? promised() : undefined;

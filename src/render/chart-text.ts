@@ -9,6 +9,11 @@ const NOT_TEMPLATES = /^(?:charts\/[^/]+\/)*(?:crds\/|Chart\.yaml$|values\.schem
 const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 /** Matches a `lookup` call that may return a CRD or an APIService. */
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
+/** The template functions whose result is random, by the start of their names. */
+const GENERATORS: readonly string[] = [
+  ...["randAlpha", "randAscii", "randBytes", "randInt", "randNumeric", "shuffle", "uuidv4"],
+  ...["genCA", "genPrivateKey", "genSelfSignedCert", "genSignedCert", "bcrypt", "htpasswd", "encryptAES"],
+];
 
 /**
  * Searches a chart's text to find out whether its templates may read from the cluster or from `.Release`. If the search is
@@ -28,6 +33,10 @@ export class ChartText {
 
   get readsCluster(): boolean {
     return this.#has("Capabilities") || this.#has("lookup");
+  }
+
+  get mayGenerate(): boolean {
+    return GENERATORS.some((name) => this.#has(name));
   }
 
   get usesRevision(): boolean {

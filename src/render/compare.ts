@@ -38,7 +38,7 @@ export function withGenerated(
     const twin = twins.get(identityOf(object));
     if (twin === undefined || twin.body === object.body) return object;
     const { isChart: _, ...ref } = object.package ?? {};
-    const digest = digestOf([common(parseJson(object.body), parseJson(twin.body)), ref]);
+    const digest = digestOf([common(contentOf(object), contentOf(twin)), ref]);
     return { ...object, generated: { fields: changedFields(object, twin), digest } };
   });
 }
@@ -109,8 +109,9 @@ function changedFields(before: ManifestObject | undefined, after: ManifestObject
   if (before === undefined) return ["added"];
   if (after === undefined) return ["removed"];
   if (before.body === after.body) return [];
-  const [a, b] = [before, after].map(({ body }) => parseJson(body) as KubeObject);
-  return fieldDiff(a && withoutMasks(a), b && withoutMasks(b), { ignore: ["metadata.namespace"] }).map(
-    ({ path }) => path,
-  );
+  return fieldDiff(contentOf(before), contentOf(after), { ignore: ["metadata.namespace"] }).map(({ path }) => path);
+}
+
+function contentOf({ body }: ManifestObject): KubeObject {
+  return withoutMasks(parseJson(body) as KubeObject);
 }

@@ -31,6 +31,8 @@ export interface ChartContext {
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
+  /** Gets each response to a `lookup`, and returns the response for Helm. */
+  readonly mapLookup?: (body: string) => string;
 }
 
 /** A package whose source is a chart. */
@@ -58,6 +60,8 @@ export interface ChartTraits {
   /** True if the chart called `lookup` during this render. */
   readonly looksUp: boolean;
   readonly usesRevision: boolean;
+  /** The chart may generate random values, such as passwords and certificates. */
+  readonly mayGenerate: boolean;
   /** The APIs that the CRDs in the chart's `crds/` will add to the cluster. Keelson told Helm that they already exist. */
   readonly promised: readonly CustomApi[];
 }
@@ -92,7 +96,7 @@ export async function requireHelm4(workspace: Workspace): Promise<void> {
 /** Runs `helm template`. */
 export async function renderChart(
   found: ChartPackage,
-  { client, isUpgrade, previous }: ChartContext,
+  { client, isUpgrade, previous, mapLookup }: ChartContext,
   workspace: Workspace,
 ): Promise<RenderedChart> {
   const values = chartValues(found);
@@ -116,13 +120,13 @@ export async function renderChart(
       const onLookup = (): void => {
         looksUp = true;
       };
-      await withApiGateway({ client, crds, onLookup }, workspace, (kubeconfig) =>
+      await withApiGateway({ client, crds, onLookup, mapLookup }, workspace, (kubeconfig) =>
         workspace.run("helm", [...args, ...flags, `--kubeconfig=${kubeconfig}`]),
       );
     }
     return output.read();
   };
-  const { readsCluster, usesRevision } = text;
+  const { readsCluster, usesRevision, mayGenerate } = text;
   const seesCrds = client !== undefined && readsCluster && found.descriptor.spec.crds !== "Skip";
   let crds = new PromisedCrds(seesCrds ? await output.parseCrds(files) : []);
   let objects = await run(crds);
@@ -138,7 +142,12 @@ export async function renderChart(
   }
   const blank = [...loaded.files].filter(([, bytes]) => isBlankFile(bytes)).map(([path]) => `${origin}/${path}`);
   const promised = [...crds.shown].filter(isApplied);
-  return { objects, chart: loaded.chart, blank, traits: { readsCluster, usesRevision, looksUp, promised } };
+  return {
+    objects,
+    chart: loaded.chart,
+    blank,
+    traits: { readsCluster, usesRevision, mayGenerate, looksUp, promised },
+  };
 }
 
 /** Reads a package's chart. Runs Helm only to pull an OCI chart that is not yet cached in the state directory. */

@@ -14,6 +14,7 @@ export { type Expiry, firstExpiry } from "./certificates.ts";
 export { type ChartRepository, downloadIndex, type IndexEntry, pullFromIndex } from "./chart-repository.ts";
 export { differences, withAdditions, withGenerated } from "./compare.ts";
 export type { ChartContext } from "./helm.ts";
+export { withMasksOf } from "./masking.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
 export type { RenderSettings } from "./workspace.ts";

@@ -4,9 +4,11 @@ import {
   formsOf,
   isJsonObject,
   isMaskAnnotation,
+  isSecret,
   type KubeObject,
   type Leaf,
   leavesOf,
+  maskedPaths,
   parseJson,
   stringifyJson,
   withMaskedLeaves,
@@ -40,17 +42,37 @@ export function withMaskedFields(
   // never masked. So map each name in the second render to the real name before comparing.
   const renamed = new Map([...twinOf].map(([{ name }, twin]) => [twin.name, name]));
   return objects.map((manifest) => {
+    const isStatic = isFromCrds(manifest) || manifest.digest === twinOf.get(manifest)?.digest;
+    if (values.length === 0 && isStatic) return manifest;
     const [object, twin] = [manifest, twinOf.get(manifest)].map((each) => each && parseJson(each.initial ?? each.body));
+    // A Secret's data is always masked. The annotation is only needed to tell readers which of it was decrypted.
+    const isListed = (keys: readonly string[]): boolean =>
+      !isMaskAnnotation(keys.at(-1) ?? "") && (values.length > 0 || !isSecret(manifest) || keys[0] === "metadata");
     const found = [
       ...leavesOf(object).filter(({ value }) => typeof value !== "boolean" && reveals(String(value))),
       ...(twins === undefined || isFromCrds(manifest) ? [] : differingLeaves(object, twin, renamed)),
-    ].filter(({ keys }) => !isMaskAnnotation(keys.at(-1) ?? ""));
-    const marked = found.length === 0 ? object : withMaskedLeaves(object as KubeObject, found);
-    const [loaded] = marked === object ? [] : loadText(stringifyJson(marked), manifest.origin.file).objects;
-    if (loaded === undefined || loaded.body === manifest.body) return manifest;
-    const masked = { ...manifest, ...loaded, origin: manifest.origin, warnings: [] };
-    return manifest.package === undefined ? masked : inPackage(masked, manifest.package);
+    ].filter(({ keys }) => isListed(keys));
+    return withMasks(manifest, found);
   });
+}
+
+/** Masks the same fields in `manifest` as in `model`, which is another version of the object. */
+export function withMasksOf(manifest: ManifestObject, model: ManifestObject | undefined): ManifestObject {
+  const paths = maskedPaths(model?.annotations);
+  return withMasks(
+    manifest,
+    paths.map((path) => ({ keys: [path], value: "" })),
+  );
+}
+
+function withMasks(manifest: ManifestObject, leaves: readonly Leaf[]): ManifestObject {
+  if (leaves.length === 0) return manifest;
+  const object = parseJson(manifest.initial ?? manifest.body) as KubeObject;
+  const marked = withMaskedLeaves(object, leaves);
+  const [loaded] = marked === object ? [] : loadText(stringifyJson(marked), manifest.origin.file).objects;
+  if (loaded === undefined || loaded.body === manifest.body) return manifest;
+  const masked = { ...manifest, ...loaded, origin: manifest.origin, warnings: [] };
+  return manifest.package === undefined ? masked : inPackage(masked, manifest.package);
 }
 
 /**

@@ -30,7 +30,8 @@ import {
   requireHelm4,
 } from "./helm.ts";
 import { buildKustomization } from "./kustomize.ts";
-import { withMaskedFields, withoutDifferingWords } from "./masking.ts";
+import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
+import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
 import { contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
@@ -51,6 +52,8 @@ export interface Rendered extends Partial<RenderedChart> {
   /** Describes the chart's rollback hooks, such as `pre-rollback Job undo`. Keelson never runs these hooks. */
   readonly rollbackHooks?: readonly string[];
   readonly warnings: readonly string[];
+  /** Another render of the same input, without masks, if one was needed to find the generated values. */
+  readonly second?: Pick<Rendered, "objects" | "hooks">;
 }
 
 /**
@@ -60,6 +63,8 @@ export interface Rendered extends Partial<RenderedChart> {
 interface MaskingContext extends ChartContext {
   /** Skip the second render, and only search the objects for the secret values. */
   readonly isSearchOnly?: boolean;
+  /** The chart has read secret values with `lookup`. */
+  readonly hasLookedUp?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -78,15 +83,30 @@ export class Renderer {
     this.#settings = settings;
   }
 
-  /** @throws KeelsonError with the program's message, on one line and without Secret values */
+  /**
+   * Renders a package and masks its secret fields. Generated values are masked only in a render for a cluster, because no
+   * other render is applied.
+   *
+   * @throws KeelsonError with the program's message, on one line and without Secret values
+   */
   async render(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered> {
-    const rendered = await this.#unmasked(found, context, signal).catch(async (error: unknown) => {
+    let hasLookedUp = false;
+    const mapLookup = (body: string): string => {
+      hasLookedUp ||= hasLookupSecrets(body);
+      return body;
+    };
+    const rendered = await this.#unmasked(found, { ...context, mapLookup }, signal).catch(async (error: unknown) => {
       if (!isKeelsonError(error, "InvalidTemplate", "InvalidManifest", "InvalidYaml")) throw error;
-      const twin = await this.#twin(found, context, signal);
+      const twin = await this.#twin(found, { ...context, hasLookedUp, signal });
       if (twin === undefined) throw error;
       throw new KeelsonError(error.code, withoutDifferingWords(error.message, typeof twin === "string" ? twin : ""));
     });
-    return this.masked(rendered, found, { ...context, signal });
+    const again = { ...context, previous: rendered.objects };
+    if (hasLookedUp || confidentialValues(found).length > 0)
+      return this.masked(rendered, found, { ...again, hasLookedUp, signal });
+    if (context.client === undefined || rendered.traits?.mayGenerate !== true) return rendered;
+    const second = await this.#unmasked(found, again, signal);
+    return { ...withMaskedObjects(rendered, { values: [], twins: [...second.objects, ...second.hooks] }), second };
   }
 
   /**
@@ -107,18 +127,18 @@ export class Renderer {
   async masked<T extends Pick<Rendered, "objects" | "hooks"> & { readonly warnings?: readonly string[] | undefined }>(
     rendered: T,
     found: ValidPackage,
-    { signal, isSearchOnly, ...context }: MaskingContext,
+    context: MaskingContext,
   ): Promise<T> {
     const values = confidentialValues(found);
-    if (values.length === 0) return rendered;
-    const twin = isSearchOnly === true ? undefined : await this.#twin(found, context, signal);
+    if (values.length === 0 && context.hasLookedUp !== true) return rendered;
+    const first = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
+    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find nothing.
+    const isRejected = typeof first === "string" && context.client !== undefined && context.hasLookedUp !== false;
+    const twin = isRejected ? await this.#twin(found, { ...context, client: undefined, isUpgrade: false }) : first;
     const twins = typeof twin === "string" ? [] : twin && [...twin.objects, ...twin.hooks];
-    const all = withMaskedFields([...rendered.objects, ...rendered.hooks], { values, twins });
     const warnings = (rendered.warnings ?? []).map((text) => (text === ALL_MASKED ? text : maskText(text, values)));
     return {
-      ...rendered,
-      objects: all.slice(0, rendered.objects.length),
-      hooks: all.slice(rendered.objects.length),
+      ...withMaskedObjects(rendered, { values, twins }),
       warnings: typeof twin === "string" ? [...new Set([...warnings, ALL_MASKED])] : warnings,
     };
   }
@@ -155,10 +175,13 @@ export class Renderer {
    * Also returns undefined if the package has neither a chart nor a kustomization: patches only copy values verbatim, so
    * searching for the values is enough.
    */
-  async #twin(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered | string | undefined> {
+  async #twin(found: ValidPackage, context: MaskingContext): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
-    if ((chart ?? kustomize) === undefined || confidentialValues(found).length === 0) return undefined;
-    return this.#unmasked(withStandIns(found), context, signal).catch((error: unknown) => {
+    const { hasLookedUp = false, signal } = context;
+    if ((chart ?? kustomize) === undefined || (!hasLookedUp && confidentialValues(found).length === 0))
+      return undefined;
+    const cluster = { ...context, mapLookup: withLookupStandIns };
+    return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
       return messageOf(error);
     });
@@ -191,6 +214,11 @@ export class Renderer {
     this.#hasHelm4 = true;
     return renderChart({ ...found, chart }, context, workspace);
   }
+}
+
+function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(rendered: T, evidence: MaskingEvidence): T {
+  const all = withMaskedFields([...rendered.objects, ...rendered.hooks], evidence);
+  return { ...rendered, objects: all.slice(0, rendered.objects.length), hooks: all.slice(rendered.objects.length) };
 }
 
 /** Applies patches, and separates a chart's hooks from its objects. */

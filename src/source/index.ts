@@ -74,7 +74,7 @@ export { isFromCrds, renderManifests, withPackages } from "./packages/with-packa
 export { confidentialValues } from "./sops/confidential-values.ts";
 export { describeCiphertext, mayHaveEncodedCiphertext } from "./sops/hidden-ciphertext.ts";
 export type { SopsOptions } from "./sops/run-sops.ts";
-export { withStandIns } from "./sops/stand-ins.ts";
+export { standInText, withStandIns } from "./sops/stand-ins.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
 export { TemplateFolder } from "./template-folder.ts";

@@ -1,7 +1,7 @@
 // Shows users an add-on's chart values and the changes in its pending version. Both come from in-memory state.
 
 import { isKeelsonError } from "../../errors/index.ts";
-import { addonOf, type ManifestObject, refOfManifest, treeOf } from "../../manifest/index.ts";
+import { addonOf, type ManifestObject, refOfManifest, secretMaskOf, treeOf } from "../../manifest/index.ts";
 import { fieldDiff, refKey } from "../../object/index.ts";
 import { type ShownValue, shownValues } from "../../source/index.ts";
 import { latestOf } from "./install/records.ts";
@@ -50,11 +50,17 @@ export function pendingChanges({ packages, pipeline, engine }: SetParts, addon: 
     ({ kind, name }) => kind === "Namespace" && name === next?.namespace,
   );
   const pending = next === undefined ? declared : byKey([...namespaces, ...pipeline.overridden(next.objects)]);
+  const mask = secretMaskOf([
+    ...pending.values(),
+    ...Array.from(engine.desired.objects.values(), (each) => each.manifest),
+  ]);
   return [...new Map([...active, ...pending])].flatMap(([key, shown]): PendingChange[] => {
     const [before, after, object] = [active.get(key), pending.get(key), refOfManifest(shown)];
     if (before === undefined || after === undefined)
       return [{ action: before === undefined ? "added" : "removed", object, fields: [] }];
     if (before.digest === after.digest) return [];
-    return [{ action: "changed", object, fields: fieldDiff(treeOf(before), treeOf(after), { ignore: [] }) }];
+    return [
+      { action: "changed", object, fields: mask.changes(fieldDiff(treeOf(before), treeOf(after), { ignore: [] })) },
+    ];
   });
 }

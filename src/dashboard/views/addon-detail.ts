@@ -125,7 +125,7 @@ function leavesOf(value: unknown, path: FieldPath): readonly string[] {
 
 function overriddenIn({ engine }: AddonView, row: ObjectRowView): AddonDetail["overridden"] {
   const fields = engine.desired.objects.get(row.key)?.manifest.overridden ?? [];
-  return fields.map(({ path, before, after, origin: { file, line } }) => ({
+  return engine.mask.changes(fields).map(({ path, before, after, origin: { file, line } }) => ({
     ...changeOf({ path, before, after }),
     file,
     line,

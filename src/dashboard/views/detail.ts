@@ -4,7 +4,7 @@ import type { DesiredObject, LiveRecord, SetIdentity } from "../../engine/index.
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { treeOf } from "../../manifest/index.ts";
-import { fieldOwners, type KubeObject, maskSecret, type OwnedField, parseRefKey } from "../../object/index.ts";
+import { fieldOwners, type KubeObject, type OwnedField, parseRefKey, type SecretMask } from "../../object/index.ts";
 import type { PauseView } from "../api/control-types.ts";
 import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, TimelineEntry } from "../api/object-types.ts";
 import { shortText, valueText } from "./texts.ts";
@@ -19,6 +19,7 @@ export interface KnownObject {
   readonly record: LiveRecord | undefined;
   readonly timeline: readonly TimelineEntry[];
   readonly pause: PauseView | undefined;
+  readonly mask: SecretMask;
 }
 
 /** Reads the live object with one request, and combines it with the data in memory. */
@@ -26,18 +27,20 @@ export async function readDetail(
   known: KnownObject,
   from: { readonly client: KubeClient; readonly identity: SetIdentity; readonly signal: AbortSignal },
 ): Promise<ObjectDetail> {
-  const { row, desired, timeline, pause } = known;
+  const { row, desired, timeline, pause, mask } = known;
   const live = await readLive(known, from.client, from.signal);
   const object = live.kind === "present" ? live.object : undefined;
-  const { fields, more } = object === undefined ? { fields: [], more: 0 } : fieldOwners(object);
+  const { fields, more } = object === undefined ? { fields: [], more: 0 } : fieldOwners(mask.object(object));
   const { uid, creationTimestamp } = object?.metadata ?? {};
   const apiVersion = object?.apiVersion ?? desired?.apiVersion;
-  const overridden = desired?.manifest.overridden?.map(({ path, before, after, origin }) => ({
-    path: shortText(path),
-    ...(before !== undefined && { before: valueText(before, MAX_VALUE) }),
-    ...(after !== undefined && { after: valueText(after, MAX_VALUE) }),
-    ...origin,
-  }));
+  const overridden =
+    desired?.manifest.overridden &&
+    mask.changes(desired.manifest.overridden).map(({ path, before, after, origin }) => ({
+      path: shortText(path),
+      ...(before !== undefined && { before: valueText(before, MAX_VALUE) }),
+      ...(after !== undefined && { after: valueText(after, MAX_VALUE) }),
+      ...origin,
+    }));
   return {
     row,
     ...(apiVersion === undefined ? {} : { apiVersion }),
@@ -47,7 +50,7 @@ export async function readDetail(
     ...(live.kind === "present" ? {} : { liveMessage: shortText(live.message) }),
     fields: fields.map((field) => fieldView(field, from.identity)),
     moreFields: more,
-    ...(desired === undefined ? {} : { manifest: manifestOf(desired) }),
+    ...(desired === undefined ? {} : { manifest: manifestOf(desired, mask) }),
     ...(overridden && { overridden }),
     hasPods: workloadResource(row) !== undefined,
     timeline,
@@ -90,8 +93,8 @@ function fieldView({ path, value, owners }: OwnedField, { manager, packageManage
 }
 
 /** The manifest as it is applied, with Secret values masked. The file's comments and key order are lost. */
-function manifestOf({ manifest, origin }: DesiredObject): ManifestView {
-  const object = maskSecret(treeOf(manifest));
+function manifestOf({ manifest, origin }: DesiredObject, mask: SecretMask): ManifestView {
+  const object = mask.object(treeOf(manifest));
   return {
     file: origin.file,
     line: origin.line,

@@ -1,7 +1,14 @@
-import { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "../../controllers/addon/index.ts";
+import {
+  eventsAbout,
+  podsOf,
+  readLogEnd,
+  readPodMask,
+  replicaSetsOf,
+  workloadResource,
+} from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import { describeRef, fieldOf, type KubeObject, maskedValuesOf, maskText, type ObjectRef } from "../../object/index.ts";
+import { describeRef, fieldOf, type KubeObject, type ObjectRef } from "../../object/index.ts";
 import { nextEvidence, whyUnready } from "../../readiness/index.ts";
 import type { LogView, WorkloadPods } from "../api/pod-types.ts";
 import { eventView, type ProjectedPod, projectPod } from "./pod-views.ts";
@@ -14,7 +21,7 @@ const HOOK_IS_ABSENT = "The hook is not in the cluster: it has not run, or its d
 
 /**
  * Diagnoses a workload: reads its Pods, the Events of the least healthy Pod, and the last log lines of its failing
- * container. Sends at most six requests, each of bounded size. Parts that cannot be read are listed in `unreadable`.
+ * container. Sends a limited number of requests, each of bounded size. Parts that cannot be read are listed in `unreadable`.
  *
  * @throws KeelsonError Forbidden if the user may not read the workload or its Pods
  */
@@ -39,24 +46,25 @@ export async function readPods(
       unreadable.push(`${what}: ${shortText(messageOf(error))}`);
       return undefined;
     });
-  const [events, log] = await Promise.all([
+  const [events, output, mask] = await Promise.all([
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
+    readPodMask(client, { pod: worst?.pod, workload }, signal),
   ]);
+  const log = output && { ...output, text: mask.text(output.text) };
   // Pass either the Events or the log to `whyUnready`. With both, it could state the same cause twice. `nextEvidence`
   // chooses the one that explains the problem.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
   const why = whyUnready({ workload, pods, ...more });
-  const values = maskedValuesOf(workload);
   const masked = <T extends { readonly message?: string }>(view: T): T =>
-    view.message === undefined ? view : { ...view, message: maskText(view.message, values) };
+    view.message === undefined ? view : { ...view, message: mask.text(view.message) };
   return {
     pods: projected.slice(0, MAX_PODS).map(({ view }) => masked(view)),
     more: Math.max(0, projected.length - MAX_PODS),
-    ...(why === undefined ? {} : { why }),
+    ...(why === undefined ? {} : { why: mask.text(why) }),
     events: (events ?? []).map(eventView).map(masked),
-    ...(log === undefined ? {} : { log: { ...log, text: maskText(log.text, values) } }),
+    ...(log === undefined ? {} : { log }),
     unreadable,
   };
 }

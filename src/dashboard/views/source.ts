@@ -149,6 +149,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
       record: view.engine.object(key)?.live,
       timeline: this.#timeline.newest(OF_ONE_OBJECT, key),
       pause: desired === undefined ? undefined : pauseOf(this.#control(view), desired),
+      mask: view.engine.mask,
     };
     return readDetail(known, { client: this.#ports.client, identity: addonIdentity(view.names), signal });
   }

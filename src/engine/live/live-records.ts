@@ -141,7 +141,7 @@ export class LiveRecords {
       servedVersions: how.servedVersions,
       isSelected: how.isSelected,
       isPartial: how.scoped.metadataOnly,
-      maskSecrets: this.#objects.maskSecrets,
+      mask: this.#objects.mask,
     });
   }
 

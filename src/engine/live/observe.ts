@@ -25,6 +25,7 @@ import {
   parseApiVersion,
   refKey,
   refOf,
+  type SecretMask,
   trackingReliable,
 } from "../../object/index.ts";
 import { podCounts, readinessOf, rolloutProgress } from "../../readiness/index.ts";
@@ -53,8 +54,8 @@ export interface ObserveContext {
   readonly isSelected: boolean;
   /** Only the metadata is available, so values cannot be compared. */
   readonly isPartial?: boolean;
-  /** Masks Secret values in messages taken from the object's status. */
-  readonly maskSecrets?: ((text: string) => string) | undefined;
+  /** Masks Secret values in the object's drift and status. */
+  readonly mask?: SecretMask | undefined;
 }
 
 const NO_DRIFT: readonly DriftedField[] = [];
@@ -78,7 +79,10 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   };
   if (baseline === undefined || baseline.digest !== desired.digest) {
     const tree = expected();
-    return Object.assign(record, compareWithText(record, { object, entry, tree, desired, identity }));
+    return Object.assign(
+      record,
+      compareWithText(record, { object, entry, tree, desired, identity, mask: context.mask }),
+    );
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
@@ -88,7 +92,14 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   const hasEnded =
     yieldsFields(desired, baseline) && (record.mayYield !== true || reclaimsSelector(object, expected, entry));
   if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
-    const compared = compareWithText(record, { object, entry, tree: expected(), desired, identity });
+    const compared = compareWithText(record, {
+      object,
+      entry,
+      tree: expected(),
+      desired,
+      identity,
+      mask: context.mask,
+    });
     const isVerified = compared.fingerprint !== undefined && compared.fingerprint === baseline.fingerprint;
     if (compared.holdsDesired === true || isVerified) return Object.assign(record, compared, { hasYielded: true });
     if (hasEnded) Object.assign(record, { valueHash: "not yielded" });
@@ -100,8 +111,10 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   // Compute the details of the drift lazily. Computing them now would double this function's run time, and delay the apply
   // that reverts the drift.
-  fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager));
-  fillSoon(record, "driftPatch", () => driftPatch(object, record.drift, { manifest: desired.manifest, identity }));
+  fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager, context.mask));
+  fillSoon(record, "driftPatch", () =>
+    driftPatch(object, record.drift, { manifest: desired.manifest, identity, mask: context.mask }),
+  );
   return record;
 }
 
@@ -141,11 +154,12 @@ function compareWithText(
     readonly tree: KubeObject;
     readonly desired: DesiredObject;
     readonly identity: SetIdentity;
+    readonly mask?: SecretMask | undefined;
   },
 ): Partial<LiveRecord> {
-  const { object, entry, tree, desired, identity } = against;
+  const { object, entry, tree, desired, identity, mask } = against;
   const fieldsV1 = entry?.fieldsV1;
-  if (fieldsV1 === undefined) return { drift: explainDrift(object, tree, identity.manager) };
+  if (fieldsV1 === undefined) return { drift: explainDrift(object, tree, identity.manager, mask) };
   const emptyLeaves = emptyLeavesOf(tree, { live: object, fieldsV1 });
   const hashes = ownedRecord(object, entry, emptyLeaves);
   const isApplied =
@@ -155,13 +169,13 @@ function compareWithText(
     !staysHeadless(object, desired);
   const holdsDesired = isApplied && coversDesired(fieldsV1, tree) && matchesDesired(object, tree, fieldsV1);
   if (holdsDesired) return { ...hashes, emptyLeaves, holdsDesired, drift: NO_DRIFT };
-  const drift = explainDrift(object, tree, identity.manager).filter(
+  const drift = explainDrift(object, tree, identity.manager, mask).filter(
     (field) => desired.manifest.package === undefined || !isMissingHelmMark(field, identity.manager),
   );
   const fingerprint = isApplied ? detach(digestOf([record.uid, hashes, tree]).slice(-16)) : undefined;
   const compared = { ...hashes, emptyLeaves, holdsDesired, drift, fingerprint };
   if (drift.length === 0 || record.applied !== desired.digest) return compared;
-  return { ...compared, driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity }) };
+  return { ...compared, driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity, mask }) };
 }
 
 /**
@@ -265,7 +279,7 @@ function keeperOf(object: KubeObject, identity: ObjectIdentity, classLabels: rea
 function readinessFacts(object: KubeObject, context: ObserveContext): Pick<LiveRecord, "readiness" | "unready"> {
   if (context.isPartial === true) return { readiness: undefined, unready: undefined };
   const { kind, message } = readinessOf(object);
-  return { readiness: kind, unready: kind === "Current" ? undefined : (context.maskSecrets?.(message) ?? message) };
+  return { readiness: kind, unready: kind === "Current" ? undefined : (context.mask?.text(message) ?? message) };
 }
 
 function isForeignController(owner: OwnerReference, { controller }: SetIdentity): boolean {

@@ -3,11 +3,10 @@ import { canonicalJson, isJsonObject } from "../json.ts";
 import { equalJson, fieldOf, isEmptyContainer } from "../json-value.ts";
 import { guessKeyNames, keyOf } from "../list-keys.ts";
 import { looksEqual } from "../looks-equal.ts";
-import { isSecret } from "../mask-secret.ts";
-import { maskedPaths } from "../masked-fields.ts";
+import { maskDrift } from "../mask-drift.ts";
+import type { SecretMask } from "../mask-values.ts";
 import { compareText } from "../ref.ts";
 import type { JsonObject, KubeObject, ManagedFieldsEntry } from "../types.ts";
-import { LAST_APPLIED_ANNOTATION } from "../well-known.ts";
 import { appliedNames, type Level, levelBelow } from "./applied-fields.ts";
 import { alignItems } from "./assign-items.ts";
 import { entryOf, isEntryOf } from "./entry.ts";
@@ -54,7 +53,12 @@ export interface DriftedField {
  * other drift is found. Removed fields and reordered lists cannot be attributed, because managedFields do not record who
  * made those changes.
  */
-export function explainDrift(live: KubeObject, desired: KubeObject, manager: string): readonly DriftedField[] {
+export function explainDrift(
+  live: KubeObject,
+  desired: KubeObject,
+  manager: string,
+  mask?: SecretMask,
+): readonly DriftedField[] {
   const entries = live.metadata.managedFields ?? [];
   const entry = entryOf(live, manager, "Apply");
   const fields = shapeOf(live);
@@ -68,9 +72,7 @@ export function explainDrift(live: KubeObject, desired: KubeObject, manager: str
   }
   const found = search.certain.length > 0 ? search.certain : search.doubtful;
   const fieldsFound = entry === undefined ? withoutEntry(found, manager) : found;
-  const masked = [desired, live].flatMap(({ metadata }) => maskedPaths(metadata.annotations));
-  if (masked.some((path) => path.startsWith("metadata"))) return fieldsFound.map(withoutValues);
-  return isSecret(desired) || masked.length > 0 ? fieldsFound.map(maskDrift) : fieldsFound;
+  return maskDrift(fieldsFound, [desired, live], mask);
 }
 
 interface Search {
@@ -290,14 +292,4 @@ function withoutEntry(found: readonly DriftedField[], manager: string): readonly
     live: undefined,
   };
   return [lost, ...found.filter((field) => field.kind !== "unowned")];
-}
-
-function maskDrift(field: DriftedField): DriftedField {
-  if (/^metadata\b/.test(field.path) && !field.path.includes(LAST_APPLIED_ANNOTATION)) return field;
-  return withoutValues(field);
-}
-
-function withoutValues(field: DriftedField): DriftedField {
-  const mask = (value: unknown) => (value === undefined ? undefined : "***");
-  return { ...field, desired: mask(field.desired), live: mask(field.live) };
 }

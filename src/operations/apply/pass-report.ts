@@ -24,8 +24,17 @@ import {
 } from "../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import type { Digest } from "../../object/index.ts";
-import { compareRefs, describeRef, parseRefKey, refKey } from "../../object/index.ts";
+import { secretMaskOf } from "../../manifest/index.ts";
+import {
+  compareRefs,
+  type Digest,
+  describeRef,
+  isSecret,
+  type KubeObject,
+  parseRefKey,
+  refKey,
+  type SecretMask,
+} from "../../object/index.ts";
 import { comparePlaces } from "../offline/compare-places.ts";
 import { placeOfError } from "../offline/error-place.ts";
 import type { ApplyReport, OmittedReport, OutcomeReport, PlanReport, StepAction, StepReport } from "../reports.ts";
@@ -64,11 +73,19 @@ type Judged =
  */
 export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
   const { plan } = input;
-  const judged: Judged[] = [];
+  const unmasked: Judged[] = [];
+  // The live Secrets have the old values, which other objects may repeat.
+  const secrets: KubeObject[] = [];
+  const onLive = (object: KubeObject): void => void (isSecret(object) && secrets.push(object));
   for (let at = 0; at < plan.steps.length; at += PARALLEL) {
     const batch = plan.steps.slice(at, at + PARALLEL);
-    judged.push(...(await Promise.all(batch.map((step) => judge(step, input)))));
+    unmasked.push(...(await Promise.all(batch.map((step) => judge(step, input, onLive)))));
   }
+  const mask = secretMaskOf(
+    Array.from(input.desired.objects.values(), ({ manifest }) => manifest),
+    secrets,
+  );
+  const judged = unmasked.map((each) => masked(each, mask));
   const mayHold = plan.steps.some(({ kind }, at) => kind === "create" && judged[at]?.kind === "refused");
   const noted = (step: StepReport): StepReport =>
     mayHold && step.action === "delete"
@@ -100,7 +117,16 @@ export function isMereCheck(step: Step | undefined): step is Step & { readonly k
   return !step.live.needsTakeover && step.live.isTrackingReliable;
 }
 
-async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
+function masked(judged: Judged, mask: SecretMask): Judged {
+  if (judged.kind === "nothing") return judged;
+  if (judged.kind === "refused")
+    return { ...judged, problem: { ...judged.problem, message: mask.text(judged.problem.message) } };
+  const { reason, diff, warnings } = judged.report;
+  const more = warnings && { warnings: warnings.map((text) => mask.text(text)) };
+  return { ...judged, report: { ...judged.report, reason: mask.text(reason), diff: mask.changes(diff), ...more } };
+}
+
+async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeObject) => void): Promise<Judged> {
   const { client, identity, signal, plan } = input;
   const bare = bareStep(step);
   try {
@@ -108,7 +134,14 @@ async function judge(step: Step, input: PlanReportInput): Promise<Judged> {
     if (held !== undefined && "desired" in step)
       return { kind: "refused", problem: { ...step.desired.origin, message: held.message + outlookFor(step, plan) } };
     const warnings = new Set<string>();
-    const context = { client, identity, signal, steps: plan.steps, onWarning: (text: string) => warnings.add(text) };
+    const context = {
+      client,
+      identity,
+      signal,
+      steps: plan.steps,
+      onLive,
+      onWarning: (text: string) => warnings.add(text),
+    };
     const { diff, takes, restarts, recreates, remark } = await diffOfStep(step, context);
     if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
     const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;

@@ -32,6 +32,8 @@ export interface DiffContext {
   readonly steps: readonly Step[];
   /** Called with each warning of the dry run. */
   readonly onWarning?: (text: string) => void;
+  /** Called with the live object that the step would change. */
+  readonly onLive?: (object: KubeObject) => void;
 }
 
 /** A step's field changes. For a deletion, `takes` counts the objects that are deleted along with the object. */
@@ -50,7 +52,7 @@ const NOTHING: StepDiff = { diff: [], takes: [] };
 
 /**
  * Computes a step's field diff from a server-side dry run, so that it includes defaults, webhooks and conversions.
- * Secret values are masked. Rejects with the server's error if the server rejects the object.
+ * Secrets and masked fields have no values. Rejects with the server's error if the server rejects the object.
  */
 export async function diffOfStep(step: Step, context: DiffContext): Promise<StepDiff> {
   switch (step.kind) {
@@ -73,6 +75,7 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
   const target = { namespace: ref.namespace, name: ref.name };
   const tree = desiredTree(desired, identity);
   const before = await client.get(resource, target, { signal }).catch(absent);
+  if (before !== undefined) context.onLive?.(before);
   try {
     const object = await previewWrite(context, { desired, resource, live: before }, signal);
     const diff = changesOf(before, object);

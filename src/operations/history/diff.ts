@@ -1,6 +1,6 @@
 import type { Settings } from "../../config/index.ts";
 import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
-import { diffRevisions as changesBetween, RenderStore, type Revision } from "../../history/index.ts";
+import { diffRevisions as changesBetween, maskOfRevisions, RenderStore, type Revision } from "../../history/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -42,7 +42,7 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const scope = isRollback && addon !== undefined ? await readRollbackScope(ports, addon, to) : undefined;
   const select = scope === undefined ? ofAddon(addon, names, to) : ofKeys(new Set(scope.objects));
   if (isRollback) await requireRestorable(ports, select(after), scope?.addon);
-  const all = changesBetween(select(before), select(after));
+  const all = changesBetween(select(before), select(after), maskOfRevisions(before, after));
   const staying = before.contents.filter(
     ({ ref, manifest }) => ref.kind === "CustomResourceDefinition" && names.includes(manifest.package?.name ?? ""),
   );

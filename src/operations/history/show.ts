@@ -1,5 +1,6 @@
 import type { Settings } from "../../config/index.ts";
-import { contentOf } from "../../history/index.ts";
+import { maskOfRevisions } from "../../history/index.ts";
+import { treeOf } from "../../manifest/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";
@@ -17,6 +18,7 @@ export function showRevision(settings: Settings, revision: number, io: Operation
  */
 async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
   const { contents, ...summary } = await storeOf(ports).load(revision, ports.signal);
+  const mask = maskOfRevisions({ contents });
   return {
     ...summary,
     contents: contents.map((object) => ({
@@ -25,7 +27,7 @@ async function readRevision(ports: HistoryPorts, revision: number): Promise<Revi
       ...(object.manifest.package && { package: object.manifest.package.name }),
       digest: object.manifest.digest,
       ...object.manifest.origin,
-      manifest: contentOf(object),
+      manifest: mask.object(treeOf(object.manifest)),
     })),
   };
 }

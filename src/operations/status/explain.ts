@@ -1,7 +1,6 @@
 import type { Settings } from "../../config/index.ts";
 import { failureText, type Place } from "../../controllers/addon/index.ts";
-import type { SetIdentity } from "../../engine/index.ts";
-import { describeReason, refOfStep, type Step } from "../../engine/index.ts";
+import { describeReason, refOfStep, type SetIdentity, type Step } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -61,14 +60,15 @@ async function explainPass(
   const mode = desired !== undefined && desired.mode !== "Absent" ? desired.mode : omitted ? "omitted" : "undeclared";
   const { kind, message } = readinessOf(live);
   const { uid = "", resourceVersion = "" } = live?.metadata ?? {};
+  const { mask } = opened.parts.engine;
   const overridden = desired?.manifest.overridden?.map(({ origin, ...change }) => ({ ...change, ...origin }));
   return {
     object: ref,
     mode,
     ...place,
-    decision,
-    diff,
-    ...(overridden && { overridden }),
+    decision: mask.text(decision),
+    diff: mask.changes(diff),
+    ...(overridden && { overridden: mask.changes(overridden) }),
     ...(live === undefined ? {} : { live: { uid, resourceVersion, readiness: `${kind}: ${message}` } }),
     owners,
     shared: sharedOf(owners),

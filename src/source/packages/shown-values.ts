@@ -1,7 +1,7 @@
 // Prepares a chart's values for display in command output and on the dashboard.
 
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
-import { fieldOf, formatPath, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
+import { CREDENTIAL_NAME, fieldOf, formatPath, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
 import { confidentialValues } from "../sops/confidential-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 import { sourcedValues } from "./value-sources.ts";
@@ -16,8 +16,6 @@ export interface ShownValue {
 }
 
 const MASK = "***";
-const SENSITIVE_KEY =
-  /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
 const SENSITIVE_TEXT = /:\/\/[^/\s]*:[^/\s]*@|PRIVATE KEY-----/;
 /**
  * The minimum length for a substring match between a chart value and a secret. Shorter text would match by accident, so it
@@ -49,7 +47,7 @@ export function shownValues(
     if (Array.isArray(value)) return value.map((item) => masked(item, isSensitive));
     if (isJsonObject(value)) {
       // In a `name`/`value` pair, as in a container's `env`, the name decides whether the value is sensitive.
-      const isNamed = (key: string): boolean => SENSITIVE_KEY.test(key === "value" ? String(value.name) : key);
+      const isNamed = (key: string): boolean => CREDENTIAL_NAME.test(key === "value" ? String(value.name) : key);
       return Object.fromEntries(
         Object.entries(value).map(([key, part]) => [key, masked(part, isSensitive || isNamed(key))]),
       );
@@ -63,7 +61,7 @@ export function shownValues(
       ? MASK
       : masked(
           value,
-          keys.some((key) => SENSITIVE_KEY.test(key)),
+          keys.some((key) => CREDENTIAL_NAME.test(key)),
         ),
     source,
   }));

@@ -360,7 +360,7 @@ export class AutomaticRollback {
     if (!isSame || !isDue() || digests === undefined) return;
     const cause = [
       timer.crash ?? unready?.reason ?? [],
-      detail === undefined ? [] : secretsMaskOf(engine.desired)(detail),
+      detail === undefined ? [] : secretsMaskOf(engine.desired).text(detail),
     ]
       .flat()
       .join("; ")

@@ -4,12 +4,13 @@ import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Failure, FailureStore, PodFailure } from "../../../history/index.ts";
 import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { type KubeObject, maskedValuesOf, maskText } from "../../../object/index.ts";
+import type { KubeObject } from "../../../object/index.ts";
 import { type PodProblem, podProblem } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Decided } from "../versions/desired.ts";
 import type { AddonRecords } from "../versions/records.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
+import { readPodMask } from "./pod-secrets.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { PODS, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 
@@ -37,6 +38,7 @@ export interface ExitWatch {
 interface FailingPod {
   readonly pod: KubeObject;
   readonly problem: PodProblem;
+  readonly workload: KubeObject;
 }
 
 const LIMIT = { workloads: 10, pods: 3, lines: 20, characters: 4_000, perLine: 1_000 } as const;
@@ -94,7 +96,7 @@ export class FailureKeeper {
     let [last, seen]: [Promise<PodFailure | undefined>, string] = [Promise.resolve(undefined), ""];
     const keep = (pods: readonly KubeObject[]): void => {
       // A running container counts as failed only if it has exited before.
-      const failing = failingPodsAmong(pods).filter(
+      const failing = failingPodsAmong(pods, object).filter(
         ({ problem }) => problem.message !== "" && problem.container?.hasEnded !== false,
       );
       const state = JSON.stringify(
@@ -135,11 +137,15 @@ export class FailureKeeper {
     term: Term,
   ): Promise<readonly PodFailure[]> {
     const { store, engine, clock, log } = this.#ports;
-    const [signal, maskSecrets] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
-    const describe = async ({ pod, problem }: FailingPod): Promise<PodFailure> => {
-      const mask = (text: string): string => maskSecrets(maskText(text, maskedValuesOf(pod)));
-      const output = mask(await outputOf({ pod, problem }, term.client, signal));
-      const lines = output.split("\n").map(shortLine).join("\n").slice(-LIMIT.characters);
+    const [signal, ofSet] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
+    const describe = async (each: FailingPod): Promise<PodFailure> => {
+      const { pod, problem } = each;
+      const [ofPod, output] = await Promise.all([
+        readPodMask(term.client, each, signal),
+        outputOf(each, term.client, signal),
+      ]);
+      const mask = (text: string): string => ofSet.text(ofPod.text(text));
+      const lines = mask(output).split("\n").map(shortLine).join("\n").slice(-LIMIT.characters);
       const message = mask([problem.reason, problem.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
       return { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, message, ...(lines !== "" && { log: lines }) };
     };
@@ -174,7 +180,7 @@ async function failingPodOf(
 ): Promise<readonly FailingPod[]> {
   const resource = workloadResource(ref);
   const workload = resource && (await ifAllowed(client.get(resource, ref, { signal, once: true })));
-  return failingPodsAmong((workload && (await ifAllowed(podsOf(client, workload, signal)))) ?? []);
+  return workload ? failingPodsAmong((await ifAllowed(podsOf(client, workload, signal))) ?? [], workload) : [];
 }
 
 async function listPods({ client, signal }: Term, selection: Selection): Promise<readonly KubeObject[]> {
@@ -188,13 +194,13 @@ async function listPods({ client, signal }: Term, selection: Selection): Promise
 }
 
 /** The failing Pods, including terminating ones. Newest first, because an older Pod may belong to another version. */
-function failingPodsAmong(pods: readonly KubeObject[]): readonly FailingPod[] {
+function failingPodsAmong(pods: readonly KubeObject[], workload: KubeObject): readonly FailingPod[] {
   const createdAt = ({ metadata }: KubeObject): number => Date.parse(metadata.creationTimestamp ?? "") || 0;
   return pods
     .toSorted((a, b) => createdAt(b) - createdAt(a))
     .flatMap((pod) => {
       const problem = podProblem(pod, { isAfterExit: true });
-      return problem === undefined ? [] : [{ pod, problem }];
+      return problem === undefined ? [] : [{ pod, problem, workload }];
     });
 }
 

@@ -10,6 +10,7 @@
 export { rowsByAddon } from "./addon-rows.ts";
 export { failureText } from "./failure-text.ts";
 export { readIgnoredNodes } from "./pod-reader.ts";
+export { readPodMask } from "./pod-secrets.ts";
 export { describeNodes } from "./rollout-notes.ts";
 export { unreadyAddons } from "./unready-addons.ts";
 export { readUnreadyCause } from "./unready-cause.ts";

@@ -3,6 +3,7 @@ import type { KubeClient } from "../../../kube/index.ts";
 import type { KubeObject, ObjectRef } from "../../../object/index.ts";
 import type { NextEvidence } from "../../../readiness/index.ts";
 import { nextEvidence, whyUnready } from "../../../readiness/index.ts";
+import { readPodMask } from "./pod-secrets.ts";
 import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 
 const LOG_LINES = 5;
@@ -20,7 +21,12 @@ export async function readUnreadyCause(
   const pods = await ifAllowed(podsOf(client, workload, signal));
   const next = readsEventsAndLogs ? nextEvidence({ workload, pods }) : undefined;
   const more = next === undefined ? {} : await ifAllowed(readEvidence(client, next, signal));
-  return whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
+  const why = whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
+  if (why === undefined || !readsEventsAndLogs) return why;
+  const mask = await readPodMask(client, { pod: next?.kind === "log" ? next.pod : pods?.[0], workload }, signal);
+  // Mask the log before its last line is shortened, which could cut a value in two.
+  const log = more && "log" in more ? mask.text(String(more.log)) : "";
+  return mask.text(whyUnready({ workload, pods, ...more, log }) ?? why);
 }
 
 /** Resolves to undefined if the request is forbidden or fails. For requests that only add detail to an explanation. */

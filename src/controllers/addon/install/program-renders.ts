@@ -3,10 +3,11 @@ import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
-import { haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
+import { digestOf, haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
   firstExpiry,
+  type Rendered,
   Renderer,
   type RenderSettings,
   withAdditions,
@@ -27,6 +28,8 @@ import { type Renders, returnToAdopted, type TakeOverContext, takeOver, upgradeR
 import type { DryRunContext } from "./take-over-dry-run.ts";
 import { locateHook, mapInParallel } from "./take-over-managers.ts";
 
+const NO_SECRETS = digestOf([]);
+
 /** Options for rendering a package after a user has changed it. */
 interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
   /** True when rendering for `keelson plan`. The chart is then rendered twice, to find the fields with generated values. */
@@ -42,6 +45,7 @@ type RenderContext = Term & { readonly previous?: Render["objects"] | undefined 
 interface Attempt {
   readonly render: Render;
   readonly looksUp: boolean;
+  readonly second: Rendered["second"];
 }
 
 /** A render that was rebuilt from a revision. */
@@ -119,7 +123,14 @@ export class ProgramRenders {
       // Keep the revision's render id even if the new objects differ, so that the record recognizes the running version.
       const id = revision.renders?.[found.name];
       return {
-        render: { ...render, id, objects, hooks, expiry: firstExpiry(objects), secrets: undefined },
+        render: {
+          ...render,
+          id,
+          objects,
+          hooks,
+          expiry: firstExpiry(objects),
+          secrets: found.secrets === undefined ? render.secrets : undefined,
+        },
         hasNewHookValues: differences(hooks, withStoredValues(twin, render, stored).hooks).length > 0,
       };
     };
@@ -230,11 +241,11 @@ export class ProgramRenders {
   #rendersOf(found: ValidPackage, options: Pick<ChangeOptions, "isPlan"> & RenderContext): Renders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
-      const { render, looksUp } = await this.#render(found, isUpgrade, options);
+      const { render, looksUp, second } = await this.#render(found, isUpgrade, options);
       const hasPasswords = mayHavePasswords(render);
       const needsTwin = options.isPlan ? render.chart !== undefined : hasPasswords && !looksUp;
       const twin = needsTwin
-        ? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render
+        ? (second ?? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render)
         : undefined;
       // Find the generated Secrets by comparing with a second render. If the chart calls `lookup`, run the second render
       // without cluster access. Otherwise the chart would reuse the live values, and the two renders would not differ.
@@ -271,14 +282,16 @@ export class ProgramRenders {
     const { client, signal, previous } = term;
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = found.descriptor.spec.chart === undefined ? undefined : await this.#capabilities.read(term);
-    const { traits, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
+    const { traits, second, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&
       after && {
         ...withApis(before, traits?.promised ?? []),
         unavailable: [...new Set([...before.unavailable, ...after.unavailable])],
       };
-    const { secrets, dueMerged: merged = found.merged } = found;
+    // Masked objects without a digest would look like an earlier release's render: see `masked`.
+    const none = [...rendered.objects, ...rendered.hooks].some(isMasked) ? NO_SECRETS : undefined;
+    const { secrets = none, dueMerged: merged = found.merged } = found;
     const details = {
       ...detailsOf({ ...found, merged }),
       secrets,
@@ -290,6 +303,7 @@ export class ProgramRenders {
     return {
       render: { ...rendered, ...details, expiry: firstExpiry(rendered.objects) },
       looksUp: traits?.looksUp === true,
+      second,
     };
   }
 }

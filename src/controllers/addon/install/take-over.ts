@@ -6,7 +6,7 @@ import { KeelsonError } from "../../../errors/index.ts";
 import type { PackageRecord, Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { digestOf } from "../../../object/index.ts";
-import { firstExpiry } from "../../../render/index.ts";
+import { firstExpiry, withMasksOf } from "../../../render/index.ts";
 import { chartValues, isFromCrds, type ValidPackage } from "../../../source/index.ts";
 import {
   backupName,
@@ -175,15 +175,18 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
 }
 
 /**
- * Adds the source locations and the `crds/` objects from the render to a Helm release's objects, because Helm's manifest
- * contains neither.
+ * Adds the source locations, the masks and the `crds/` objects from the render to a Helm release's objects, because Helm's
+ * manifest lacks them.
  */
 function withOrigins(released: readonly ManifestObject[], { objects }: Render): readonly ManifestObject[] {
-  const origins = new Map(objects.map((each) => [identityOf(each), each.origin]));
+  const rendered = new Map(objects.map((each) => [identityOf(each), each]));
   const present = new Set(released.map(identityOf));
   return [
     ...objects.filter((each) => isFromCrds(each) && !present.has(identityOf(each))),
-    ...released.map((each) => ({ ...each, origin: origins.get(identityOf(each)) ?? each.origin })),
+    ...released.map((each) => {
+      const own = rendered.get(identityOf(each));
+      return { ...withMasksOf(each, own), origin: own?.origin ?? each.origin };
+    }),
   ];
 }
 
@@ -209,7 +212,7 @@ async function leftOver(
 function asItRuns({ object, live, fields }: DryRun): readonly ManifestObject[] {
   if (isFromCrds(object)) return [object];
   if (live === undefined) return [];
-  return [fields === undefined ? object : asLive(object, live, fields)];
+  return [fields === undefined ? object : withMasksOf(asLive(object, live, fields), object)];
 }
 
 function refusal(name: string, candidate: Candidate, changes: readonly string[]): KeelsonError {

@@ -1,0 +1,35 @@
+import { isSecret } from "./mask-secret.ts";
+import { maskedValuesOf } from "./mask-text.ts";
+import type { SecretMask } from "./mask-values.ts";
+import { leavesOf, maskedPaths, overlapsMasked } from "./masked-fields.ts";
+import type { KubeObject } from "./types.ts";
+import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
+
+/** The values of a field that has drifted. */
+interface Drift {
+  readonly path: string;
+  readonly desired: unknown;
+  readonly live: unknown;
+}
+
+/** Masks the drift between two versions of an object: a Secret's data, masked fields and copies of their values. */
+export function maskDrift<T extends Drift>(
+  fields: readonly T[],
+  versions: readonly KubeObject[],
+  mask: SecretMask | undefined,
+): readonly T[] {
+  const paths = versions.flatMap(({ metadata }) => maskedPaths(metadata.annotations));
+  const [values, isOfSecret] = [versions.flatMap(maskedValuesOf).filter(Boolean), versions.some(isSecret)];
+  const isMasked = ({ path, live }: Drift): boolean =>
+    (path.includes(LAST_APPLIED_ANNOTATION) && (isOfSecret || paths.length > 0)) ||
+    (isOfSecret && !/^metadata\b/.test(path)) ||
+    overlapsMasked(path, paths) ||
+    leavesOf(live).some(({ value }) => typeof value === "string" && values.some((each) => value.includes(each)));
+  const hidden = (value: unknown): unknown => (value === undefined ? undefined : "***");
+  return fields.map((field) => {
+    const { path, desired, live } = field;
+    if (isMasked(field)) return { ...field, desired: hidden(desired), live: hidden(live) };
+    const [change] = mask?.changes([{ path, before: desired, after: live }]) ?? [];
+    return change === undefined ? field : { ...field, desired: change.before, live: change.after };
+  });
+}
