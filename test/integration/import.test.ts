@@ -170,6 +170,7 @@ describeWithControlPlane("keelson import", (plane) => {
     expect([code, leaks(), out.includes(WORD)]).toEqual([0, [], false]);
     expect(out).toMatch(/web +plain +tiny 1.0.0 +takes over without a restart/);
     expect(yaml("web/values.yaml")).toEqual(open);
+    expect(yaml("web/keelson.yaml").metadata.annotations["keelson.dev/prune"]).toBe("confirm");
     expect(yaml("web/keelson.yaml").spec.valuesFrom).toEqual([{ kind: "Secret", name: "web-secret-values" }]);
     const shown = await runCli(["import", "--secrets", "--addon-path", root], {
       operations,

@@ -5,7 +5,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { previewTakeOver } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { AFTER_ANNOTATION, fieldOf, formatPath, type JsonObject, leavesOf } from "../../object/index.ts";
+import {
+  AFTER_ANNOTATION,
+  fieldOf,
+  formatPath,
+  hasNodeNetwork,
+  type JsonObject,
+  leavesOf,
+  PRUNE_ANNOTATION,
+  PRUNE_CONFIRM,
+} from "../../object/index.ts";
 import { type RenderSettings, readChartArchive } from "../../render/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import {
@@ -43,7 +52,7 @@ export interface Parts {
  * @throws KeelsonError `Refused` if the release makes no valid descriptor, as with a dot in its name
  */
 export function packageFiles({ installed, chart, encrypted, after = [] }: Parts): readonly AddedFile[] {
-  const { name, namespace, values, declared } = installed;
+  const { name, namespace, revision, values, declared } = installed;
   const file = (path: string, content: JsonObject): AddedFile => ({ path, bytes: Buffer.from(formatValues(content)) });
   const valuesFiles = [
     ...(isEmpty(chart.defaults) ? [] : [file("defaults.yaml", chart.defaults)]),
@@ -52,7 +61,11 @@ export function packageFiles({ installed, chart, encrypted, after = [] }: Parts)
   ];
   const own: readonly ValuesReference[] =
     isEmpty(values.secret) || encrypted !== undefined ? [] : [{ kind: "Secret", name: ownSecretName(name) }];
-  const annotations = withoutEmpty({ [ORIGIN_ANNOTATION]: chart.origin, [AFTER_ANNOTATION]: after.join(", ") });
+  const annotations = withoutEmpty({
+    [ORIGIN_ANNOTATION]: chart.origin,
+    [AFTER_ANNOTATION]: after.join(", "),
+    [PRUNE_ANNOTATION]: hasNodeNetwork(parseDocuments(revision.manifest)) ? PRUNE_CONFIRM : undefined,
+  });
   const spec = withoutEmpty({
     chart: chart.archive.path,
     valuesFiles: valuesFiles.map(({ path }) => path),
