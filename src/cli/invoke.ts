@@ -113,9 +113,7 @@ function readSettings(
         second === undefined
           ? "standard input is not supported; save it to a file"
           : `"${second}" is given too; use only one of DIR, -f and --addon-path`;
-      throw new KeelsonError("InvalidFlag", `DIR="${path}": ${why}`.replace(/:\/\/\S*@(?!sha256:)/g, "://***@"), {
-        object: "DIR",
-      });
+      throw new KeelsonError("InvalidFlag", `DIR="${path}": ${why}`, { object: "DIR" });
     }
     if (path !== undefined) flags.set("--addon-path", path);
   }

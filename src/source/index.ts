@@ -2,8 +2,8 @@
  * # source: files to snapshots
  *
  * `directory/` scans and watches the add-on directory, `artifact/` pulls it from an OCI registry, and `git/` from Git.
- * `packages/` finds
- * packages, which are folders with a `keelson.yaml` descriptor. {@link TemplateFolder} renders Go templates.
+ * `packages/` finds packages, which are folders with a `keelson.yaml` descriptor. {@link TemplateFolder} renders Go
+ * templates.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
  *

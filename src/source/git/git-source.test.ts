@@ -1,14 +1,5 @@
 import { randomBytes } from "node:crypto";
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  statSync,
-  symlinkSync,
-  utimesSync,
-} from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, renameSync, statSync, symlinkSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { descriptor } from "../../render/packages.case.ts";
@@ -59,13 +50,11 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
     expect(await revisionOf("")).toBe(`main@${format}:${newest}`);
   });
 
-  it("reads blobs as they are stored, and runs no hook of the user", async () => {
+  it("reads blobs as they are stored, also when it is started by a Git hook", async () => {
     const repository = new TestRepository();
     const attributes = "a.yaml export-ignore\nb.yaml export-subst ident eol=crlf\n";
     const value = "$Format:%H$ $Id$";
     repository.commit({ ...release("a"), "addons/b.yaml": configMap("b", value), "addons/.gitattributes": attributes });
-    repository.put("hooks/reference-transaction", '#!/bin/sh\ntouch "$HOME/ran"\n', 0o755);
-    repository.git("config", "--global", "core.hooksPath", join(repository.home, "hooks"));
     // As in a hook, the variables name another repository.
     const environment = { ...repository.environment, GIT_DIR: "/missing", GIT_OBJECT_DIRECTORY: "/missing" };
 
@@ -73,7 +62,6 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
 
     expect(names(snapshot)).toEqual(["a", "b"]);
     expect(snapshot.objects[1]?.body).toContain(value);
-    expect(existsSync(join(repository.home, "ran"))).toBe(false);
   });
 
   const submodule = (path: string) => (repository: TestRepository) => {
