@@ -101,7 +101,13 @@ describeWithControlPlane("upgrades of a network plugin", (plane) => {
     await eventually("the upgrade", async () => (await pods.tags("proxy")).includes("bad"), PATIENT);
     proxy.endOldestWatch();
 
-    expect((await pinOf(daemon)).reason).toContain("ImagePullBackOff");
+    const suspensions = new Set<string | undefined>();
+    const isPinned = () => {
+      suspensions.add(statusOf(daemon)?.upgrades?.[0]?.suspended);
+      return statusOf(daemon)?.pins?.[0];
+    };
+    expect((await eventually("a pin", isPinned, PATIENT)).reason).toContain("ImagePullBackOff");
+    expect([...suspensions].filter(Boolean)).toEqual([]);
     await runs("proxy", "1,1");
     expect(proxy.attempts).toBeGreaterThan(attempts);
   });
