@@ -56,6 +56,7 @@ describe("findPackages", () => {
     [{ manifests: ["empty.yaml"] }, "has no objects"],
     [{ manifests: ["../outside.yaml"] }, "inside the package"],
     [{ chart: "repo/name" }, "keelson add"],
+    [{ chart: "web-1.0.0.tgz" }, ".gitignore"],
     [{ chart: "/chart" }, "inside the package"],
     [{ chart: "chart", valuesFiles: ["empty.yaml"] }, "is empty"],
     [{ chart: "chart", patches: [{ path: "../outside.yaml" }] }, "inside the package"],

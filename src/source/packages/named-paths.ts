@@ -86,7 +86,8 @@ export function unusablePaths(
   const chart = (path: string): string | undefined => {
     if (files.has(path)) return file(path);
     if (files.has(posix.join(path, "Chart.yaml"))) return undefined;
-    return "is neither an archive nor a folder with a Chart.yaml in the package: download the chart with keelson add";
+    const advice = path.endsWith(".tgz") ? "check that no .gitignore hides it, or download" : "download";
+    return `is neither an archive nor a folder with a Chart.yaml in the package: ${advice} the chart with keelson add`;
   };
   const kustomization = (path: string): string | undefined =>
     kustomizationIn(files, path) === undefined ? "is not a folder with a kustomization.yaml" : undefined;
