@@ -2,29 +2,38 @@ import { isKeelsonError } from "../../../errors/index.ts";
 import { SECRETS } from "../../../history/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { type KubeObject, leavesOf, SecretMask } from "../../../object/index.ts";
+import { CONFIG_MAPS } from "../state/own-config-map.ts";
 
-const MAX_SECRETS = 10;
-/** Matches the paths in a Pod's spec that name a Secret which its containers can read. */
-const REFERENCE = /\.(?:(?:secretKeyRef|secretRef|secret)\.name|secret\.secretName)$/;
+const MAX_OF_KIND = 10;
+/** Matches the paths in a Pod's spec that name a Secret or ConfigMap which its containers can read. */
+const REFERENCES = [
+  [SECRETS, /\.(?:(?:secretKeyRef|secretRef|secret)\.name|secret\.secretName)$/],
+  [CONFIG_MAPS, /\.(?:configMapKeyRef|configMapRef|configMap)\.name$/],
+] as const;
+/** The ConfigMap that Kubernetes mounts in nearly every Pod. It has no secret, so it is not read. */
+const ROOT_CA = "kube-root-ca.crt";
 
 /**
- * The mask for a Pod's output: the masked fields of its workload, and the Secrets that it uses. Leaves out the Secrets
- * that `client` cannot read.
+ * The mask for a Pod's output: the Secrets that it uses, and the masked fields of its workload and of the ConfigMaps that
+ * it uses. Leaves out the objects that `client` cannot read.
  */
 export async function readPodMask(
   client: KubeClient,
   { pod, workload }: { readonly pod: KubeObject | undefined; readonly workload: KubeObject },
   signal: AbortSignal,
 ): Promise<SecretMask> {
-  const names = leavesOf(pod?.spec).flatMap(({ keys, value }) => (REFERENCE.test(keys.join(".")) ? String(value) : []));
-  const namespace = pod?.metadata.namespace ?? "";
-  const secrets = await Promise.all(
-    [...new Set(names)].slice(0, MAX_SECRETS).map((name) =>
-      client.get(SECRETS, { namespace, name }, { signal, once: true }).catch((error: unknown) => {
+  const [leaves, namespace] = [leavesOf(pod?.spec), pod?.metadata.namespace ?? ""];
+  const reads = REFERENCES.flatMap(([resource, path]) => {
+    const names = leaves.flatMap(({ keys, value }) =>
+      path.test(keys.join(".")) && value !== ROOT_CA ? String(value) : [],
+    );
+    return [...new Set(names)].slice(0, MAX_OF_KIND).map((name) =>
+      client.get(resource, { namespace, name }, { signal, once: true }).catch((error: unknown) => {
         if (!isKeelsonError(error)) throw error;
         return [];
       }),
-    ),
-  );
-  return new SecretMask(() => [workload, ...secrets.flat()]);
+    );
+  });
+  const used = await Promise.all(reads);
+  return new SecretMask(() => [workload, ...used.flat()]);
 }
