@@ -232,6 +232,18 @@ describe("the process", () => {
     expect(await daemon.ended).toEqual({ code: 0, signal: null });
   });
 
+  it("serves only probes without a token on loopback, with --http-require-token", async () => {
+    const port = await freePort();
+    const daemon = startDaemon("--http-require-token", "--http-address", `127.0.0.1:${port}`);
+    const code = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${port}/${path}`)).status;
+    await eventually("the daemon is alive", async () => (await code("livez")) === 200);
+
+    expect([await code("metrics"), await code("api/v1/overview")]).toEqual([401, 401]);
+    expect(run(program, ["rbac", directory, "--http-require-token"]).stdout).toContain("tokenreviews");
+    daemon.child.kill("SIGTERM");
+    await daemon.ended;
+  });
+
   it("writes its log and its failure to --log-file, and prints that path on stdout", () => {
     const path = join(directory, "logs/keelson.log");
 

@@ -113,7 +113,10 @@ for (const { mode, heading, deliver } of MODES) {
 
     if (mode === "a Deployment") {
       it("serves only the probes without a token, and only on loopback", async () => {
-        const token = await admin.sh("kubectl create token -n keelson-system keelson");
+        await admin.sh(
+          "kubectl create clusterrolebinding a --clusterrole system:monitoring --serviceaccount default:default",
+        );
+        const token = await admin.sh("kubectl create token default");
         const code = (url: string, header = "X: y"): Promise<string> =>
           admin.sh(`curl --silent --output /dev/null --write-out '%{http_code}' --header '${header}' ${url} || true`);
 
