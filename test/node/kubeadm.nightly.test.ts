@@ -132,11 +132,12 @@ for (const { mode, heading, deliver } of MODES) {
       it.each([1, 2])("upgrades Keelson with %i replicas on its only node", async (replicas) => {
         const deployment = "deployment/keelson -n keelson-system";
         await admin.sh(`kubectl scale ${deployment} --replicas ${replicas}`);
-        const { instance } = await admin.status();
+        const leader = (): Promise<string> => admin.get("lease -n kube-system keelson-addon", ".spec.holderIdentity");
+        const before = await leader();
 
         await admin.sh(`kubectl set env ${deployment} RELEASE=${replicas}`);
 
-        await eventually("a new Pod leads", async () => (await admin.status()).instance !== instance, SLOW);
+        await eventually("a new Pod leads", async () => ![before, ""].includes(await leader()), SLOW);
         const releases = () => admin.get("pods -n keelson-system", '.items[*]..env[?(@.name=="RELEASE")].value');
         const expected = Array(replicas).fill(replicas).join(" ");
         await eventually("no old Pod is left", async () => (await releases()) === expected, SLOW);
