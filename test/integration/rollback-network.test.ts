@@ -112,6 +112,24 @@ describeWithControlPlane("upgrades of a network plugin", (plane) => {
     expect(proxy.attempts).toBeGreaterThan(attempts);
   });
 
+  it("are rolled back if the last old Pod is slow to stop, and no new one is ready", async () => {
+    const terms = [{ matchFields: [{ key: "metadata.name", operator: "In", values: ["n1"] }] }];
+    const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } } };
+    const release = (tag: string) => plain(limited("4s", onHost("slow", tag, { affinity })));
+    const daemon = await start("slow", { [NET]: release("1") });
+    await daemon.knowsHealthy(NET);
+    const [old] = await admin.list("/api/v1/namespaces/default/pods?labelSelector=app=slow");
+    const path = `/api/v1/namespaces/default/pods/${old?.metadata.name}`;
+    await admin.patch(path, { metadata: { finalizers: ["example.dev/wait"] } });
+
+    daemon.write(NET, release("bad"));
+    await eventually("it is terminating", async () => (await admin.find(path)).metadata.deletionTimestamp, PATIENT);
+    await pause(3_000);
+    await admin.patch(path, { metadata: { finalizers: null } });
+
+    expect((await pinOf(daemon)).reason).toContain("ImagePullBackOff");
+  });
+
   /** Makes a mistake in a ConfigMap a part of the rollback target, and then upgrades the image. */
   const upgradeAfterTypo = async (name: string, fail: () => void) => {
     const mount = { volumes: [{ name: "conf", configMap: { name } }] };

@@ -11,6 +11,7 @@ import { delayedAddons, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
 import type { NetworkWatch } from "./network-watch.ts";
 import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
+import { rolloutBlockerOf } from "./pod-rules.ts";
 import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 
 /** The dependencies of {@link UpgradeFacts}. */
@@ -176,7 +177,12 @@ export class UpgradeFacts {
   /** The unready workloads whose Pods should be read to find the cause. */
   suspectsIn(addon: string, rows: readonly DesiredRow[]): readonly DesiredRow[] {
     const isJudged = this.#ports.healthy.has(addon);
-    return rows.filter((row) => mayOnlyLackNodes(row) || (isJudged && isRollingOut(row)));
+    // Keep reading while the last read shows a blocked rollout, because only a later read can show that it has ended.
+    const wasBlocked = (row: DesiredRow): boolean => {
+      const last = this.#ports.pods.last(row);
+      return last !== undefined && rolloutBlockerOf(last, this.lostBy(addon), this.#ports.clock.now()) !== undefined;
+    };
+    return rows.filter((row) => mayOnlyLackNodes(row) || (isJudged && (isRollingOut(row) || wasBlocked(row))));
   }
 
   warningsOf(addon: string, rows: readonly DesiredRow[]): readonly string[] {
