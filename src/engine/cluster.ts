@@ -23,6 +23,8 @@ export interface Cluster {
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
   /** Returns the mask for the set's Secrets. */
   readonly mask?: () => SecretMask;
+  /** @deprecated It has no effect, because the engine masks the values of its own Secrets. */
+  readonly maskSecrets?: (text: string) => string;
 }
 
 export function targetOf(ref: ObjectRef): Target {
