@@ -168,6 +168,20 @@ describeWithControlPlane(
       await eventually("it is recreated", async () => (await admin.get(pathOf(keep)))?.metadata.labels);
     });
 
+    it("masks a Secret's value in the drift of an object that was replaced", async () => {
+      const secret = object("v1", "Secret", "rm-token", { stringData: { token: "Canary41xyz" } });
+      const ours = object("v1", "ConfigMap", "rm-a", { data: { a: "ours" } });
+      const daemon = await startEngine(plane(), { set: "rm" });
+      await daemon.declare(reconciled(secret), reconciled(ours));
+      await daemon.converged();
+
+      await plane().kubectl("replace", "-f", "-", { input: JSON.stringify({ ...ours, data: { a: "Canary41xyz" } }) });
+
+      const { remarks } = await eventually("it is reverted", () => daemon.changes[2]);
+      expect(remarks.join()).toContain("drift: data.a");
+      expect(remarks.join()).not.toContain("Canary41xyz");
+    });
+
     it("names the client that replaced an object without its label, and the fields that it changed", async () => {
       const ours = object("v1", "ConfigMap", "r-a", { data: { a: "ours", b: "ours" } });
       const theirs = { ...ours, data: { b: "theirs" } };

@@ -10,14 +10,14 @@ import { describeDrift } from "../step.ts";
  * object, and our apply removes the client from managedFields, so only a read before the apply can name it.
  */
 export async function driftOfReplaced(
-  { client, identity }: Cluster,
+  { client, identity, mask }: Cluster,
   { desired, tree }: { readonly desired: DesiredObject; readonly tree: KubeObject },
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (desired.resource === undefined) return [];
   try {
     const live = await client.get(desired.resource, targetOf(desired.ref), { signal });
-    const fields = explainDrift(live, tree, identity.manager).filter(
+    const fields = explainDrift(live, tree, identity.manager, mask?.()).filter(
       ({ kind, path }) => kind === "changed" || (kind === "removed" && !path.startsWith("metadata")),
     );
     // Fields with a known manager come first, because the description is cut after a few.
