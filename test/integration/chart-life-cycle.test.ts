@@ -242,9 +242,11 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
   it("reinstalls in another namespace, upgrades no EnsureExists package, and names skipped rollback hooks", async () => {
     const hooks = mark("installed", "pre-install") + mark("up", "pre-upgrade") + mark("undo", "pre-rollback");
     const chart = await install("identity", VALUE + configMap("b{{ .Values.v }}") + hooks);
-    const { revision } = await chart
-      .daemon()
-      .statusWhere("a revision", (status) => status.asDeclared && status.revision !== undefined);
+    // The first revision may lack the chart's objects, and the status may still name it.
+    const { revision } = await eventually("a revision has the chart", async () =>
+      JSON.parse((await chart.keelson("history", "-o", "json")).out).revisions.find((each: Live) => each.objects === 4),
+    );
+    await chart.daemon().statusWhere("that revision", (status) => status.asDeclared && status.revision === revision);
 
     chart.change("2", { mode: "EnsureExists" });
     await chart.has("b2", "1");
