@@ -225,6 +225,16 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
     );
   },
 
+  "a change of the mode alone is not rolled back": (stage) => {
+    const objects = { [stage.keys.deploy]: "1" };
+    stage.install(chart(objects, { mode: "EnsureExists" }));
+    const revision = stage.install(chart(objects));
+    stage.cluster.crashing.add(stage.extra);
+    stage.timeOut();
+    stage.cluster.crashing.clear();
+    stage.expect(stage.cluster.state.revision === revision, "it was rolled back, and applied again");
+  },
+
   "a crash after a healthy start is rolled back": (stage) => {
     const { deploy } = stage.keys;
     stage.install(plain({ [deploy]: "1" }));

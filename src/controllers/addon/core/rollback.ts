@@ -90,9 +90,13 @@ function isTarget(situation: Situation, entry: Entry): boolean {
 export function fallbackOf(situation: Situation, subject: Named): Entry | undefined {
   const { history } = subject.addon;
   const fallback = history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy);
-  return fallback !== undefined && isInstalled(fallback.version) && isOnProbation(situation, subject)
-    ? fallback
-    : undefined;
+  if (fallback === undefined || !isInstalled(fallback.version) || !isOnProbation(situation, subject)) return undefined;
+  return differsOnlyInMode(activeOf(subject.addon), fallback.version) ? undefined : fallback;
+}
+
+/** There would be nothing to reject, so the files would become active again at once, without end. */
+function differsOnlyInMode(a: Version, b: Version): boolean {
+  return a.render === b.render && a.content === b.content;
 }
 
 /** Neither a rollback nor a version that a user has resumed is rolled back. */
