@@ -34,6 +34,7 @@ export {
 } from "./directory/file-rules.ts";
 export type { FileSystem } from "./directory/file-system.ts";
 export { nodeFileSystem } from "./directory/file-system.ts";
+export { folderWith } from "./directory/folder-with.ts";
 export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
 export { isGitPath, parseGitReference } from "./git/reference.ts";

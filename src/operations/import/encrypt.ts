@@ -1,12 +1,13 @@
 // Encrypts a package's secret values with the SOPS rules of its folder. The plain text only passes through a pipe.
 
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+
 import { dirname, join, resolve } from "node:path";
 import { throwIfAborted } from "../../async/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { type JsonObject, leavesOf } from "../../object/index.ts";
 import type { Environment } from "../../setup/index.ts";
+import { folderWith } from "../../source/index.ts";
 import type { AddedFile } from "../add/chart.ts";
 import { hasCredentialText } from "./credentials.ts";
 import { formatValues, parseValues } from "./values-text.ts";
@@ -44,10 +45,8 @@ export async function encryptValues(values: JsonObject, tools: SopsTools): Promi
 }
 
 function configAbove(folder: string): string | undefined {
-  const parent = dirname(folder);
-  if (parent === folder) return undefined;
-  const path = join(parent, ".sops.yaml");
-  return existsSync(path) ? path : configAbove(parent);
+  const found = folderWith(".sops.yaml", dirname(folder));
+  return found && join(found, ".sops.yaml");
 }
 
 /** sops encrypts neither keys nor empty texts. */

@@ -1,4 +1,3 @@
-import { existsSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
 import type { Settings } from "../../config/index.ts";
@@ -23,6 +22,7 @@ import {
   describeUnreadManifest,
   ENVIRONMENTS_FOLDER,
   findPackages,
+  folderWith,
   nodeFileSystem,
   packageProblem,
   parseDescriptor,
@@ -204,12 +204,6 @@ export async function renderPackage(
     rendered?.objects.some((each) => each.kind === "Namespace" && each.name === name) === true;
   const objects = snapshot.objects.filter(({ kind, name }) => kind !== "Namespace" || hasNamespace(name));
   return { name: undefined, folder: basename(folder), hooks: [], ...rendered, objects, problems: snapshot.problems };
-}
-
-/** The nearest folder, from `from` upwards, that has an entry of this name. */
-function folderWith(name: string, from: string): string | undefined {
-  if (existsSync(join(from, name))) return from;
-  return dirname(from) === from ? undefined : folderWith(name, dirname(from));
 }
 
 async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {
