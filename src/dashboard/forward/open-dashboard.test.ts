@@ -1,7 +1,7 @@
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { type ApiServer, startApiServer } from "../../apiserver/index.ts";
 import { loadSettings } from "../../config/index.ts";
 import { silentLogger } from "../../log/index.ts";
@@ -30,9 +30,16 @@ async function create(path: string, object: object): Promise<void> {
   expect(answer.status, await answer.text()).toBe(201);
 }
 
+/** As on a real API server, a Pod is refused until a controller has given its namespace a ServiceAccount. */
+async function createNamespace(name: string): Promise<void> {
+  await create("/api/v1/namespaces", { metadata: { name } });
+  const account = `${server.url}/api/v1/namespaces/${name}/serviceaccounts/default`;
+  await vi.waitFor(async () => expect((await fetch(account)).status).toBe(200), { timeout: 10_000, interval: 5 });
+}
+
 /** Creates a Keelson instance in this namespace that runs only the SR-IOV operator. */
 async function installSriov(namespace: string, pod: string): Promise<void> {
-  await create("/api/v1/namespaces", { metadata: { name: namespace } });
+  await createNamespace(namespace);
   await create(`/api/v1/namespaces/${namespace}/pods`, {
     metadata: { ...POD, name: pod },
     spec: { containers: [CONTAINER] },
@@ -91,7 +98,7 @@ describe("keelson dashboard", () => {
   });
 
   it("prefers the add-on leader, unless --sriov is given", async () => {
-    await create("/api/v1/namespaces", { metadata: { name: "keelson-system" } });
+    await createNamespace("keelson-system");
     const pod = { metadata: { ...POD, name: "addons-a" }, spec: { containers: [CONTAINER] } };
     await create("/api/v1/namespaces/keelson-system/pods", pod);
     const data = { "status.json": JSON.stringify({ instance: "addons-a_1_x" }) };
