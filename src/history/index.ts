@@ -80,6 +80,8 @@ export {
   type RevisionCounts,
   type RevisionMode,
   type RevisionObject,
+  manifestOfBody,
+  type RevisionNote,
   type RevisionSummary,
   type SetDifference,
   type SetMember,

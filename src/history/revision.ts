@@ -118,6 +118,9 @@ export interface RevisionSummary extends RevisionCounts {
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
+/** What the state stores about a revision. The rest of its summary follows from the add-ons' versions. */
+export type RevisionNote = Pick<RevisionSummary, "time" | "cause" | "instance"> & Partial<RevisionSummary>;
+
 /** A revision with its objects. */
 export interface Revision extends RevisionSummary {
   readonly contents: readonly RevisionObject[];

@@ -2,7 +2,7 @@
 import type { Draft } from "./draft.ts";
 import { nextGeneration } from "./lag.ts";
 import { manifestsOf } from "./manifests.ts";
-import type { Files } from "./situation.ts";
+import { exists, type Files, type Named } from "./situation.ts";
 import {
   type Addon,
   type AddonName,
@@ -12,30 +12,48 @@ import {
   renderOf,
   type Settings,
   type Source,
+  type State,
 } from "./state.ts";
+import { isMentioned, wantedOf } from "./wanted.ts";
 
 /** Accepts the files as the next generation. An add-on whose files are unchanged costs one comparison. */
 export function accept(draft: Draft, files: Files): void {
-  draft.set({ generation: nextGeneration(draft.situation), digest: files.digest });
+  const [generation, { digest, content, source, mounts }] = [nextGeneration(draft.situation), files];
+  const doubt = doubtOf(draft.state, files, generation);
+  draft.set({ generation, digest, content, source, mounts, doubt, isEmptied: undefined });
 
   for (const [name, addon] of [...draft.state.addons])
     if (addon.source !== undefined && !files.addons.has(name))
       draft.putAddon(name, { ...edited(draft, addon), source: undefined, next: undefined });
   for (const [name, { source, settings }] of files.addons) {
     const addon = draft.state.addons.get(name) ?? { settings, lastEdit: 0, renders: [], history: [] };
-    if (addon.source?.digest === source.digest) continue;
-    draft.putAddon(name, withSource(edited(draft, addon), source, settings));
-    noteProtections(draft, name);
+    if (addon.source?.digest !== source.digest) {
+      draft.putAddon(name, withSource(draft, edited(draft, addon), { source, settings }));
+      noteProtections(draft, name);
+    } else if (addon.source.overrides !== source.overrides)
+      draft.putAddon(name, withOverrides(draft, { name, addon }, { ...addon.source, overrides: source.overrides }));
   }
+}
+
+function doubtOf(state: State, { source, digest }: Files, generation: number): State["doubt"] {
+  if ((state.source ?? source) !== source) return { generation, cause: "other source" };
+  return state.isEmptied === true && digest !== state.digest ? { generation, cause: "was empty" } : state.doubt;
+}
+
+/** Overrides of other add-ons' objects are no edit of a package. */
+function withOverrides(draft: Draft, subject: Named, source: Source): Addon {
+  const addon = { ...subject.addon, source };
+  const [before, after] = [subject, { ...subject, addon }].map((each) => wantedOf(draft.situation, each)?.id);
+  return before === after ? addon : edited(draft, addon);
 }
 
 function edited({ state }: Draft, addon: Addon): Addon {
   return { ...addon, firstEdit: addon.firstEdit ?? state.settled + 1, lastEdit: state.generation };
 }
 
-function withSource(addon: Addon, read: Source, settings: Settings): Addon {
-  if (hasError(read)) return { ...addon, source: despiteError(addon, read) };
-  return { ...addon, source: read, settings, next: fitsNext(addon, read) ? addon.next : undefined };
+function withSource(draft: Draft, addon: Addon, { source, settings }: { source: Source; settings: Settings }): Addon {
+  if (hasError(source)) return { ...addon, source: despiteError(draft, addon, source) };
+  return { ...addon, source, settings, next: fitsNext(addon, source) ? addon.next : undefined };
 }
 
 function hasError({ error }: Source): boolean {
@@ -47,10 +65,13 @@ function fitsNext(addon: Addon, { input }: Source): boolean {
 }
 
 /** A plain add-on with an error adds and changes objects, and removes none. A package stays a package. */
-function despiteError(addon: Addon, read: Source): Source {
+function despiteError({ situation }: Draft, addon: Addon, read: Source): Source {
   if (read.plain === undefined || runsAsPackage(addon)) return { ...read, input: undefined, plain: undefined };
   const before = addon.source?.plain ?? activeOf(addon).manifests;
-  return { ...read, plain: manifestsOf([...before.members, ...read.plain.members]) };
+  const unread = [...before.members].flatMap(([key, member]) =>
+    member.isUnread === true && !exists(situation, key) ? [] : [[key, { ...member, isUnread: true }] as const],
+  );
+  return { ...read, plain: manifestsOf([...unread, ...read.plain.members]) };
 }
 
 function runsAsPackage(addon: Addon): boolean {
@@ -70,7 +91,8 @@ function noteProtections(draft: Draft, name: AddonName): void {
 }
 
 /** Whether an add-on's files protect an object. Only valid files that mention the object can end a protection. */
-export function isProtectedBy({ source, settings }: Addon, key: ObjectKey, item: Item | undefined): boolean {
+export function isProtectedBy(addon: Addon, key: ObjectKey, item: Item | undefined): boolean {
+  const { source, settings } = addon;
   if (source?.protects.has(key) === true || settings.mode !== "Reconcile") return true;
-  return item?.isProtected === true && (source?.error !== undefined || source?.mentions.has(key) !== true);
+  return item?.isProtected === true && (source?.error !== undefined || !isMentioned(addon, key));
 }

@@ -26,6 +26,7 @@ export interface Activation extends Claim {
   readonly placements: Placements;
   /** For a rollback: its target. */
   readonly restores?: number | undefined;
+  readonly automatic?: Entry["automatic"];
 }
 
 /** What it takes to fulfil a claim. Undefined if it is fulfilled. */
@@ -49,13 +50,13 @@ export function activate(draft: Draft, activation: Activation): void {
   draft.putAddon(name, withoutExpired(draft.situation, { name, addon: { ...addon, firstRevision } }));
 }
 
-function historyWith(draft: Draft, addon: Addon, { version, restores }: Activation): readonly Entry[] {
+function historyWith(draft: Draft, addon: Addon, { version, restores, automatic }: Activation): readonly Entry[] {
   const [earlier, last] = [addon.history.slice(0, -1), addon.history.at(-1)];
   if (isActive(addon, version)) return last === undefined ? [] : [...earlier, { ...last, version }];
   if (!joinsRevision(draft, last, restores))
     draft.set({ revision: draft.state.revision + 1, revisedIn: draft.state.generation });
   const { revision } = draft.state;
-  return [...earlier, ...(last === undefined ? [] : [{ ...last, until: revision }]), { revision, version, restores }];
+  return [...earlier, ...(last === undefined ? [] : [{ ...last, until: revision }]), { revision, version, restores, automatic }];
 }
 
 /** One update is one revision. The renders of the same change join it for a few seconds, but no add-on has two entries in it. */
@@ -111,11 +112,12 @@ function isRenderedForApis(addon: Addon, { render }: Version): boolean {
 
 function progressOf(situation: Situation, addon: Addon, { name, version, cause }: Activation): Partial<Addon> {
   const render = renderOf(addon, version.render);
-  const isRefreshed = cause === "files" && render !== undefined && isRefreshPending(situation, { name, addon });
+  const isRefreshed = cause === "files" && render?.input === addon.source?.input && render !== undefined && isRefreshPending(situation, { name, addon });
   return {
     firstEdit: cause === "files" ? undefined : addon.firstEdit,
     next: supersedesNext(addon, render) ? undefined : addon.next,
     isUninstalled: version.id === UNMANAGED.id || (addon.isUninstalled === true && !isInstalled(version)),
+    adopted: render?.id === addon.adopted ? undefined : addon.adopted,
     isBehindFiles: undefined,
     refreshed: isRefreshed ? render.refresh : addon.refreshed,
     renders: addon.renders.map((each) => (each === render ? withDeleteHooksDue(each) : each)),

@@ -5,7 +5,7 @@ import { verifyRestored } from "./backup.ts";
 import { choose } from "./choose.ts";
 import { Draft } from "./draft.ts";
 import { skipHooks, storeHookResult } from "./hooks.ts";
-import { claimOf, hasAcceptedFiles, mustAccept } from "./lag.ts";
+import { claimOf, hasAcceptedFiles, isEmptied, mustAccept } from "./lag.ts";
 import { forgetDeleted, forgetRemoved } from "./retention.ts";
 import { rollBackFailed } from "./rollback.ts";
 import { type Named, named, type Situation } from "./situation.ts";
@@ -43,6 +43,7 @@ export function advance(situation: Situation, scope?: Scope): State {
     accept(draft, files);
   } else if (hasSettled(situation)) draft.set({ settled: situation.state.generation });
   if (!isUsable(draft.situation)) return draft.state;
+  noteEmptied(draft);
   for (const name of scope?.addons ?? [...draft.state.addons.keys()])
     for (const decide of DECISIONS) {
       const subject = named(draft.state, name);
@@ -50,6 +51,13 @@ export function advance(situation: Situation, scope?: Scope): State {
     }
   for (const key of scope?.objects ?? situation.state.inventory.keys()) forgetDeleted(draft, key);
   return draft.state;
+}
+
+/** If the accepted files return, nothing was lost. */
+function noteEmptied(draft: Draft): void {
+  const { situation, state } = draft;
+  if (state.isEmptied === true ? hasAcceptedFiles(situation) : isEmptied(situation))
+    draft.set({ isEmptied: state.isEmptied !== true });
 }
 
 /** Only a leader that has the accepted files can tell that their copy has ended. */

@@ -5,7 +5,8 @@ import { hasAcceptedFiles } from "./lag.ts";
 import { type Claim, conflictOf } from "./ownership.ts";
 import type { RenderRequest } from "./renders.ts";
 import { isRefused, restoredVersion } from "./rollback.ts";
-import { type Hook, isFrozen, type Named, pinOf, type Situation } from "./situation.ts";
+import { isFrozen, type Named, pinOf, type Situation } from "./situation.ts";
+import type { Hook } from "./state.ts";
 import {
   type AddonName,
   activeOf,
@@ -18,7 +19,7 @@ import {
   UNMANAGED,
 } from "./state.ts";
 import { inheritedKeys, isInstalledAlready, needsAdoption } from "./take-over.ts";
-import { awaitsDependency, isActive, isApplied, isRejected, owesHooks, wantedOf } from "./wanted.ts";
+import { awaitsDependency, isActive, isApplied, isRejected, owesHooks, versionOf, wantedOf } from "./wanted.ts";
 
 /** Why an add-on is where it is, and at most one thing to do about it. */
 export interface Choice {
@@ -41,7 +42,7 @@ export type Reason =
 type Row<T> = (situation: Situation, subject: T) => Choice | undefined;
 
 /** The rows that do not need the version of the files. */
-const OVERRULING: readonly Row<Named>[] = [whileFrozen, whilePinned, withError, whileRejected, afterDependencies];
+const OVERRULING: readonly Row<Named>[] = [whileFrozen, whilePinned, withError, whileRejected, afterDependencies, adopting];
 
 /** The rows that lead to the version of the files. */
 const PROGRESSING: readonly Row<Claim>[] = [
@@ -113,6 +114,17 @@ function afterDependencies(situation: Situation, subject: Named): Choice | undef
   const { addon } = subject;
   if (addon.source === undefined || isActive(addon, wantedOf(situation, subject))) return undefined;
   return awaitsDependency(situation, addon.settings.after) ? { reason: { kind: "dependency" } } : undefined;
+}
+
+/** What another tool has run becomes the first version, so that an upgrade can be rolled back to it. */
+function adopting(situation: Situation, subject: Named): Choice | undefined {
+  const render = renderOf(subject.addon, subject.addon.adopted);
+  if (render === undefined || subject.addon.source?.input === undefined || subject.addon.settings.mode === "Unmanaged")
+    return undefined;
+  const claim = { ...subject, version: versionOf(situation, subject.addon, render), cause: "files" } as const;
+  const hook = nextHook(render, "pre");
+  const takeOver = hook && { reason: { kind: "taking-over" } as const, hook: hasJob(situation, subject) ? undefined : hook };
+  return inConflict(situation, claim) ?? takeOver ?? activating(situation, claim);
 }
 
 function rendering(situation: Situation, { name, addon }: Named): Choice {

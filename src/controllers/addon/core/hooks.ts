@@ -1,6 +1,7 @@
 // The progress of hooks. An add-on has at most one hook Job at a time, and a result is stored before its Job is deleted.
 import type { Draft } from "./draft.ts";
-import { type Hook, type HookJob, type Named, named, type Situation } from "./situation.ts";
+import { type HookJob, type Named, named, type Situation } from "./situation.ts";
+import type { Hook } from "./state.ts";
 import { type Addon, type AddonName, type HookPhase, type Render, renderOf } from "./state.ts";
 import { wantedOf } from "./wanted.ts";
 

@@ -8,19 +8,32 @@
  *
  * Rendering, merging, the rules about Pods and the prune rules about the cluster are inputs: see `Situation`.
  */
-export { advance, type Scope } from "./advance.ts";
+export { advance, isUsable, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
 export { type Choice, choose, type Reason } from "./choose.ts";
 export { pruneOf, stampOf, type Task, tasksOf, unsavedWrites, writeOf } from "./effects.ts";
-export { claimOf, nodesAhead, reportOf } from "./lag.ts";
+export { Draft } from "./draft.ts";
+export { isFrozen, named, pinOf } from "./situation.ts";
+export { claimOf, hasAcceptedFiles, isEmptied, mustAccept, nodesAhead, reportOf } from "./lag.ts";
 export { manifestsOf } from "./manifests.ts";
 export { confirmationOf, type Verdict } from "./removal.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
-export { rollbackTarget } from "./rollback.ts";
-export type { ClusterView, Files, Hook, HookJob, Leader, NodeEntry, Requests, Situation } from "./situation.ts";
+export { fallbackOf, isRefused, rollbackTarget } from "./rollback.ts";
+export type { ClusterView, Files, HookJob, Leader, Named, NodeEntry, Requests, Situation } from "./situation.ts";
 export {
   type Addon,
+  type Attempt,
   activeOf,
+  type Entry,
+  type Failure,
+  type Hook,
+  type HookCounts,
+  type HookPhase,
+  isInstalled,
+  NO_OVERRIDES,
+  NO_VERSION,
+  UNMANAGED,
+  type Version,
   EMPTY_STATE,
   entryAt,
   type Item,
@@ -33,4 +46,4 @@ export {
   type Source,
   type State,
 } from "./state.ts";
-export { isReady, isRejected, runsItsFiles, wantedContent, wantedOf } from "./wanted.ts";
+export { isActive, isApplied, isChanging, isMentioned, isReady, isRefreshPending, isRejected, owesHooks, versionOf, runsItsFiles, wantedContent, wantedOf } from "./wanted.ts";

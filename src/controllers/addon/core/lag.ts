@@ -26,12 +26,17 @@ export function mustAccept(situation: Situation): boolean {
   return hasAcceptedFiles(situation) ? isAskedToAccept(situation) : hasFiles(situation) && !lags(situation);
 }
 
-function isAskedToAccept({ state, requests }: Situation): boolean {
-  return requests.acceptAgain === state.generation;
+function isAskedToAccept({ state, requests, leader }: Situation): boolean {
+  return requests.acceptAgain === state.generation || leader.files?.content !== state.content;
 }
 
 function hasFiles({ leader }: Situation): boolean {
-  return (leader.files?.addons.size ?? 0) > 0;
+  return (leader.files?.addons.size ?? 0) > 0 || leader.files?.isEmptyMeant === true;
+}
+
+/** Whether the leader's source is missing or empty, and no other node has newer files. */
+export function isEmptied(situation: Situation): boolean {
+  return situation.leader.files !== undefined && !hasFiles(situation) && !lags(situation);
 }
 
 function lags(situation: Situation): boolean {

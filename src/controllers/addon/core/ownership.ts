@@ -56,8 +56,10 @@ export function conflictOf(situation: Situation, claim: Claim): { key: ObjectKey
   return undefined;
 }
 
-function isShared({ state }: Situation, owner: Named, [key, member]: readonly [ObjectKey, Member]): boolean {
-  return owner.addon.source !== undefined && memberOf(state.inventory.get(key))?.digest === member.digest;
+function isShared({ state, areAlike }: Situation, owner: Named, [key, member]: readonly [ObjectKey, Member]): boolean {
+  const kept = memberOf(state.inventory.get(key));
+  if (owner.addon.source === undefined || kept === undefined) return false;
+  return kept.digest === member.digest || areAlike?.(kept, member) === true;
 }
 
 /** The objects that the add-on owns once the version is active. An object that has to wait keeps its manifest. */
@@ -93,7 +95,11 @@ export function isPlaced({ state }: Situation, name: AddonName, placements: Plac
   for (const [key, member] of placements) {
     const item = state.inventory.get(key);
     if (item?.addon !== name || item.removal !== undefined) return false;
-    if (item.member?.digest !== member?.digest || item.member?.file !== member?.file) return false;
+    if (!isSameMember(item.member, member)) return false;
   }
   return true;
+}
+
+function isSameMember(a: Member | undefined, b: Member | undefined): boolean {
+  return a?.digest === b?.digest && a?.body === b?.body && a?.file === b?.file && a?.isUnread === b?.isUnread;
 }

@@ -2,7 +2,7 @@
 import { fallbackOf } from "./rollback.ts";
 import { isFrozen, isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
 import { type AddonName, activeOf, entryAt, type Item, type ObjectKey } from "./state.ts";
-import { isApplied, isChanging, isKnown, isRejected, runsItsFiles, wantedOf } from "./wanted.ts";
+import { isApplied, isChanging, isKnown, isMentioned, isRejected, runsItsFiles, wantedOf } from "./wanted.ts";
 
 /** Why a live object that no active version has is not deleted now. A confirmation overrides only `confirm` and `wait`. */
 export interface Verdict {
@@ -182,7 +182,7 @@ function isEditedSince({ addon }: Named, item: Item | undefined): boolean {
 }
 
 function mentions({ addon }: Named, key: ObjectKey): boolean {
-  return addon.source?.mentions.has(key) === true;
+  return isMentioned(addon, key);
 }
 
 /** A pinned add-on will not run its files, and a rollback does not wait for upgrades. Both only need to know what is declared. */

@@ -3,6 +3,7 @@ import type { Draft } from "./draft.ts";
 import { someMember } from "./manifests.ts";
 import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
 import { type AddonName, type Entry, isInstalled, type ObjectKey } from "./state.ts";
+import { isMentioned } from "./wanted.ts";
 
 /** The add-on whose history `name` continues, if its first version takes these objects. */
 export function formerOf(situation: Situation, name: AddonName, keys: Iterable<ObjectKey>): Named | undefined {
@@ -24,20 +25,22 @@ function isSplit({ state }: Situation, former: Named, name: AddonName): boolean 
   const others = [...state.addons].filter(([other]) => other !== name);
   const goesElsewhere = (key: ObjectKey): boolean =>
     (state.inventory.get(key)?.addon ?? former.name) !== former.name ||
-    others.some(([, { source }]) => source?.mentions.has(key));
+    others.some(([, addon]) => isMentioned(addon, key));
   return last === undefined || someMember(last.version.manifests, goesElsewhere);
 }
 
 /** Moves the history, the renders and all objects to the new name. */
 export function rename(draft: Draft, former: Named, name: AddonName): void {
-  const { history, firstRevision, renders } = former.addon;
+  const { history, firstRevision, renders, hookObjects = [], namespaceUid } = former.addon;
   draft.editAddon(name, (addon) => ({
     history: history.map(withoutGap),
     firstRevision,
     renders: [...renders, ...addon.renders],
+    hookObjects: [...hookObjects, ...(addon.hookObjects ?? [])],
+    namespaceUid,
   }));
   for (const [key, item] of draft.itemsOf(former.name)) draft.putItem(key, { ...item, addon: name });
-  draft.editAddon(former.name, () => ({ history: [], firstRevision: undefined, renders: [] }));
+  draft.editAddon(former.name, () => ({ history: [], firstRevision: undefined, renders: [], hookObjects: undefined }));
 }
 
 /** The time between the two names is no version to return to. */

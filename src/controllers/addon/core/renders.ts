@@ -38,6 +38,16 @@ export interface Rendered {
   readonly hooks: HookCounts;
   /** See `Render.apis`. */
   readonly apis: Digest | undefined;
+  readonly hookManifests?: Render["hookManifests"];
+  readonly details?: Render["details"];
+  /** Default: as requested. A take-over can be an upgrade, and an upgrade after the loss of a Namespace an installation. */
+  readonly isUpgrade?: boolean | undefined;
+  /** It needs no install or upgrade hook, because it equals what runs. */
+  readonly hasRun?: boolean | undefined;
+  /** It describes what another tool runs: see `Addon.adopted`. An upgrade, if one is needed, is the next render. */
+  readonly isAdopted?: boolean | undefined;
+  /** Set if an adopted render was not made from the files. */
+  readonly input?: Digest | undefined;
 }
 
 const NO_HOOKS: HookCounts = { pre: 0, post: 0, "pre-delete": 0, "post-delete": 0 };
@@ -50,16 +60,15 @@ export function withRenders(situation: Situation, results: Iterable<readonly [Re
 }
 
 function storeRender(draft: Draft, request: RenderRequest, rendered: Rendered): void {
-  const { addon: name, input, isUpgrade, refresh } = request;
+  const { addon: name, refresh } = request;
   const addon = draft.state.addons.get(name);
   if (addon === undefined || isOutdated(addon, request)) return;
   const id = draft.state.lastRender + 1;
-  const render = { ...rendered, id, input, isUpgrade, refresh, ...progressOf(addon, request, rendered) };
+  const { hasRun: _, isAdopted, input = request.input, isUpgrade = request.isUpgrade, ...output } = rendered;
+  const render = { ...output, id, input, isUpgrade, refresh, ...progressOf(addon, request, rendered) };
+  const changed = { ...addon, [isAdopted === true ? "adopted" : "next"]: id, renders: [...addon.renders, render] };
   draft.set({ lastRender: id });
-  draft.putAddon(
-    name,
-    withoutExpired(draft.situation, { name, addon: { ...addon, next: id, renders: [...addon.renders, render] } }),
-  );
+  draft.putAddon(name, withoutExpired(draft.situation, { name, addon: changed }));
 }
 
 function isOutdated(addon: Addon, request: RenderRequest): boolean {
@@ -72,8 +81,10 @@ function isOutdated(addon: Addon, request: RenderRequest): boolean {
 function progressOf(
   addon: Addon,
   request: RenderRequest,
-  { hooks }: Rendered,
-): Pick<Render, "hooksDone" | "isForApis"> {
+  { hooks, hasRun, isAdopted }: Rendered,
+): Partial<Render> & Pick<Render, "hooksDone"> {
+  if (isAdopted === true) return { hooks: { ...hooks, pre: 1, post: 0 }, hooksDone: NO_HOOKS };
+  if (hasRun === true) return { hooksDone: { ...NO_HOOKS, pre: hooks.pre, post: hooks.post } };
   const base = request.purpose === "files" ? undefined : renderOf(addon, request.base);
   if (base === undefined) return { hooksDone: NO_HOOKS };
   // A copy owes the hooks that its base owes, even if it has more of them.

@@ -14,7 +14,7 @@ export function withoutExpired(situation: Situation, subject: Named): Addon {
       isLastHealthy(addon, entry),
   );
   const renders = addon.renders.filter(
-    ({ id }) => id === addon.next || history.some(({ version }) => version.render === id),
+    ({ id }) => id === addon.next || id === addon.adopted || id === addon.attempt?.render || history.some(({ version }) => version.render === id),
   );
   return { ...addon, history, renders };
 }

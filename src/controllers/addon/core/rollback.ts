@@ -41,10 +41,12 @@ function isNewerThan({ state }: Situation, key: ObjectKey, revision: number): bo
 
 /** The version that a rollback activates: the earlier one, except for the objects that stay as they are. */
 export function restoredVersion(situation: Situation, version: Version, cause: Cause): Version {
-  const staying = [...version.manifests.members].flatMap(([key, { digest }]) => {
+  const staying = [...version.manifests.members].flatMap(([key, own]): (readonly [ObjectKey, Member])[] => {
     const member = situation.state.inventory.get(key)?.member;
-    if (member === undefined || member.digest === digest || !exists(situation, key)) return [];
-    return staysUpgraded(member, version, cause) || isNeverWritten(member) ? [[key, member] as const] : [];
+    const isOther = member !== undefined && member.digest !== own.digest && exists(situation, key);
+    const restored = isOther && (staysUpgraded(member, version, cause) || isNeverWritten(member)) ? member : own;
+    if (restored.isUnread === true) return [[key, { ...restored, isUnread: undefined }] as const];
+    return restored === own ? [] : [[key, restored] as const];
   });
   return staying.length === 0
     ? version
@@ -121,7 +123,7 @@ export function rollBackFailed(draft: Draft, subject: Named): void {
   if (active.version.content !== version.content)
     draft.set({ rejected: [...state.rejected, active.version.content].slice(-REJECTED_PER_ADDON * state.addons.size) });
   draft.editAddon(subject.name, ({ history }) => ({ history: history.with(-1, { ...active, wasHealthy: false }) }));
-  activate(draft, activation);
+  activate(draft, { ...activation, automatic: situation.cluster.failureOf?.(subject.name) });
 }
 
 function isLeftToUser(situation: Situation, name: AddonName): boolean {

@@ -1,6 +1,6 @@
 // The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
 import type { Digest, Uid } from "../../../object/index.ts";
-import type { Addon, AddonName, HookPhase, Manifests, Member, ObjectKey, Settings, Source, State } from "./state.ts";
+import type { Addon, AddonName, Failure, Hook, Manifests, Member, ObjectKey, Render, Settings, Source, State } from "./state.ts";
 
 /** Everything that a decision may depend on. */
 export interface Situation {
@@ -8,8 +8,10 @@ export interface Situation {
   readonly requests: Requests;
   readonly cluster: ClusterView;
   readonly leader: Leader;
-  /** Merges the overrides with this digest, and the package's mode, into manifests. Must be deterministic and cached. */
-  readonly merge: (base: Manifests, overrides: Digest, mode: Settings["mode"]) => Manifests;
+  /** Merges the overrides with this digest, and the package's mode and folder, into a render. Deterministic and cached. */
+  readonly merge: (render: Render, overrides: Digest, settings: Pick<Settings, "mode" | "folder">) => Manifests;
+  /** Whether two add-ons declare an object alike, although the digests differ. Default: never. */
+  readonly areAlike?: (a: Member, b: Member) => boolean;
   readonly limits: Limits;
 }
 
@@ -30,7 +32,7 @@ export interface Requests {
   /** The input for which each add-on's take-over was accepted. */
   readonly adopted: ReadonlyMap<AddonName, Digest>;
   /** See `confirmationOf`. */
-  readonly confirmed: ReadonlySet<string>;
+  readonly confirmed: Pick<ReadonlySet<string>, "has">;
   /** A generation whose files are to be accepted again, so that they overwrite `unsavedWrites`. */
   readonly acceptAgain?: number | undefined;
 }
@@ -43,6 +45,8 @@ export interface ClusterView {
   isManaged(key: ObjectKey): boolean;
   /** Whether the object exists, and applying the manifest would not change it. */
   matches(key: ObjectKey, member: Member): boolean;
+  /** For a plan: whether to assume that the object will be applied. Default: no. */
+  willApply?(key: ObjectKey): boolean;
   /** Whether applying the manifest would replace a generated value of the live object. True if that is not known yet. */
   hasOtherValues(key: ObjectKey, member: Member): boolean;
   isReady(key: ObjectKey): boolean;
@@ -56,16 +60,10 @@ export interface ClusterView {
   readonly jobs: ReadonlyMap<AddonName, HookJob>;
   /** The verdict of the timers and Pod rules on the version that became active in this revision. */
   healthOf(name: AddonName, revision: number): "healthy" | "failed" | "unknown";
+  /** Why that version has failed. */
+  failureOf?(name: AddonName): Failure | undefined;
   /** The digest of the served APIs. */
   readonly apis: Digest;
-}
-
-/** One hook of one render. Ids start again after lost state, so the input is a part of the identity. */
-export interface Hook {
-  readonly render: number;
-  readonly input: Digest;
-  readonly phase: HookPhase;
-  readonly index: number;
 }
 
 /** A hook that exists in the cluster. `retry`: it has failed, and its back-off has ended. */
@@ -90,7 +88,14 @@ export interface Leader {
 
 /** One reading of the source. */
 export interface Files {
+  /** It is equal on all nodes that have the same files. */
   readonly digest: Digest;
+  /** See the same fields of `State`. */
+  readonly content?: Digest | undefined;
+  readonly source?: string | undefined;
+  readonly mounts?: readonly string[] | undefined;
+  /** Accept it even if it has no add-on, because an override has disabled the last one or a user has confirmed that. */
+  readonly isEmptyMeant?: boolean | undefined;
   /** For a plain add-on with an error, `plain` has its readable objects. */
   readonly addons: ReadonlyMap<AddonName, { readonly source: Source; readonly settings: Settings }>;
 }

@@ -1,5 +1,6 @@
 // The stored state of a set. It records what Keelson has decided, so that nothing has to be derived from the cluster later.
-import type { Digest } from "../../../object/index.ts";
+import type { HookRef, RenderDetails, RevisionNote } from "../../../history/index.ts";
+import type { Digest, Uid } from "../../../object/index.ts";
 
 export type AddonName = string;
 /** An object's `refKey`. */
@@ -12,6 +13,16 @@ export interface State {
   readonly generation: number;
   /** The digest of the accepted source. Undefined if none is accepted yet, or if the state comes from a backup. */
   readonly digest: Digest | undefined;
+  /** Like `digest`, but it also covers the values that packages read from the cluster. */
+  readonly content?: Digest | undefined;
+  /** The name of the accepted source: `--source` or the path, with the default namespace. */
+  readonly source?: string | undefined;
+  /** The folders of the source that have been mount points. */
+  readonly mounts?: readonly string[] | undefined;
+  /** A leader has found its source missing or empty since it was accepted. */
+  readonly isEmptied?: boolean | undefined;
+  /** The removals up to this generation need a confirmation, because the source was empty before it, or another one. */
+  readonly doubt?: { readonly generation: number; readonly cause: "was empty" | "other source" } | undefined;
   /** The last generation that stayed unchanged for `--prune-settle`. All later ones form one change. */
   readonly settled: number;
   /** Increases when active versions change. */
@@ -25,6 +36,8 @@ export interface State {
   readonly inventory: ReadonlyMap<ObjectKey, Item>;
   /** The `content` of the versions that were rolled back automatically, oldest first. */
   readonly rejected: readonly Digest[];
+  /** When and why each kept revision was made. No decision reads them. */
+  readonly notes: ReadonlyMap<number, RevisionNote>;
 }
 
 /** What is stored about one add-on. */
@@ -50,6 +63,40 @@ export interface Addon {
   readonly isBehindFiles?: boolean | undefined;
   /** The last `keelson refresh` whose render has become active. */
   readonly refreshed?: number | undefined;
+  /** The id of a render that describes what ran before a take-over. It becomes active first, without install hooks. */
+  readonly adopted?: number | undefined;
+  /** The hook that was started last. */
+  readonly attempt?: Attempt | undefined;
+  /** The objects that hooks may have left in the cluster. */
+  readonly hookObjects?: readonly HookRef[] | undefined;
+  /** The uid of the package's Namespace when its hooks last ran. */
+  readonly namespaceUid?: Uid | undefined;
+  /** The Namespace has this other uid now, and its objects were not restored. `doubt` is set if some of them were. */
+  readonly lostNamespace?: { readonly uid: Uid; readonly doubt?: string | undefined } | undefined;
+}
+
+/** One hook of one render. Ids start again after lost state, so the input is a part of the identity. */
+export interface Hook {
+  readonly render: number;
+  readonly input: Digest;
+  readonly phase: HookPhase;
+  readonly index: number;
+}
+
+/** A run of a hook. It is stored before the hook's object is created. Times are milliseconds since the epoch. */
+export interface Attempt extends Hook {
+  /** Marks the objects of this phase's hooks, so that another leader recognizes them. */
+  readonly id: string;
+  /** `cleared`: it has ended, and its objects are deleted as their policies ask. */
+  readonly status: "running" | "succeeded" | "failed" | "cleared";
+  readonly startedAt: number;
+  readonly pod?: "started" | "unschedulable" | undefined;
+  /** How often this hook has failed. */
+  readonly failures: number;
+  /** `retry` is the last `keelson retry` before the failure. A later one ends the back-off. */
+  readonly failure?:
+    | { readonly message: string; readonly retryAt: number; readonly retry?: number | undefined }
+    | undefined;
 }
 
 /** What was accepted from an add-on's files. A package with an error has neither `input` nor `plain`. */
@@ -60,12 +107,12 @@ export interface Source {
   readonly input?: Digest | undefined;
   /** For a plain add-on: its objects. */
   readonly plain?: Manifests | undefined;
-  /** The digest of the add-on's last good overrides. */
+  /** For a package: the digest of the last good overrides of objects. Plain manifests have them merged. */
   readonly overrides: Digest;
   readonly error?: string | undefined;
-  /** The objects that the text of the files names, even if it cannot be parsed or is not rendered. */
-  readonly mentions: ReadonlySet<ObjectKey>;
-  /** Those of `mentions` that the text protects from pruning. */
+  /** The objects that the files name although they cannot be read or are not rendered, each by key or as `KIND NAME`. */
+  readonly mentions: ReadonlySet<string>;
+  /** The objects that the files protect from pruning. */
   readonly protects: ReadonlySet<ObjectKey>;
 }
 
@@ -76,6 +123,12 @@ export interface Settings {
   /** Automatic rollback is on. */
   readonly rollsBack: boolean;
   readonly after: readonly AddonName[];
+  /** A package's folder. It identifies the package while its descriptor is unreadable. */
+  readonly folder?: string | undefined;
+  /** The descriptor has `keelson.dev/prune: confirm`. */
+  readonly confirmsRemoval?: boolean | undefined;
+  /** The add-on's own `keelson.dev/rollback-after`. */
+  readonly rollbackAfterMs?: number | undefined;
 }
 
 /** The index of a pack. Decisions never need the manifests themselves. */
@@ -83,15 +136,25 @@ export interface Manifests {
   /** Covers the key and digest of each member. */
   readonly digest: Digest;
   readonly members: ReadonlyMap<ObjectKey, Member>;
+  /** The digest of the overrides that were merged into a render's objects. */
+  readonly overridden?: Digest | undefined;
 }
 
 /** One manifest. */
 export interface Member {
   readonly digest: Digest;
+  /** The key of the stored manifest, if that is not `digest`. The digest does not cover fields that are only set at creation. */
+  readonly body?: string | undefined;
   readonly file: string;
   readonly role: "workload" | "crd" | "namespace" | "volume" | "other";
   /** It contains a value that a chart has generated or looked up. */
   readonly isGenerated?: boolean | undefined;
+  /** The digest of those values. */
+  readonly values?: Digest | undefined;
+  /** They were copied from the live object with this uid. */
+  readonly inheritedFrom?: Uid | undefined;
+  /** An error in the files hides it. It stays in the version, and is neither written nor deleted. */
+  readonly isUnread?: boolean | undefined;
   readonly isEnsureExists?: boolean | undefined;
   /** The add-ons in the object's own `keelson.dev/after`. */
   readonly after?: readonly AddonName[] | undefined;
@@ -99,7 +162,10 @@ export interface Member {
   readonly error?: string | undefined;
 }
 
-/** `pre` and `post` are the install hooks, or the upgrade hooks if the render is an upgrade. */
+/**
+ * `pre` and `post` are the install hooks, or the upgrade hooks if the render is an upgrade. The only `pre` hook of an
+ * `adopted` render is Keelson's own: it takes the objects from Helm.
+ */
 export type HookPhase = "pre" | "post" | "pre-delete" | "post-delete";
 export type HookCounts = Readonly<Record<HookPhase, number>>;
 
@@ -118,6 +184,9 @@ export interface Render {
   readonly apis?: Digest | undefined;
   /** It was rendered because the APIs changed. No user has asked to remove the objects that it omits. */
   readonly isForApis?: boolean | undefined;
+  /** All of its hooks. No decision reads them, or `details`. */
+  readonly hookManifests?: readonly Member[] | undefined;
+  readonly details?: RenderDetails | undefined;
 }
 
 /** A render or plain manifests, with the overrides merged. */
@@ -139,9 +208,17 @@ export interface Entry {
   readonly version: Version;
   /** The target of the rollback that activated it. */
   readonly restores?: number | undefined;
+  /** Set if that rollback was automatic. */
+  readonly automatic?: Failure | undefined;
   /** All of its objects were in sync at some time. */
   readonly wasApplied?: boolean | undefined;
   readonly wasHealthy?: boolean | undefined;
+}
+
+/** Why a version was rolled back, and when, in milliseconds since the epoch. */
+export interface Failure {
+  readonly reason: string;
+  readonly at: number;
 }
 
 /** One object of the set. */
@@ -172,6 +249,9 @@ export interface Removal {
   readonly cause: "files" | "unmanaged" | "apis";
 }
 
+/** The digest of no overrides. */
+export const NO_OVERRIDES = "none";
+
 const NO_MANIFESTS: Manifests = { digest: "none", members: new Map() };
 
 /** The version of an add-on that is not installed. */
@@ -192,6 +272,7 @@ export const EMPTY_STATE: State = {
   addons: new Map(),
   inventory: new Map(),
   rejected: [],
+  notes: new Map(),
 };
 
 /** The version that Keelson reconciles. */

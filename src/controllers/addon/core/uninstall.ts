@@ -2,8 +2,10 @@
 import type { Draft } from "./draft.ts";
 import { nextHook, skipHooks } from "./hooks.ts";
 import { isConfirmed, type Verdict, verdictOn } from "./removal.ts";
-import { exists, type Hook, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
+import type { Hook } from "./state.ts";
 import { activeOf, isInstalled, NO_VERSION, type ObjectKey, type Render, renderOf } from "./state.ts";
+import { isMentioned } from "./wanted.ts";
 
 /** A package that was removed from the source, with its last render. */
 interface Removal extends Named {
@@ -44,7 +46,7 @@ function runsDeleteHooks(situation: Situation, removal: Removal): boolean {
 function hasSuccessor({ state }: Situation, { name, workloads }: Removal): boolean {
   const isTaken = (key: ObjectKey): boolean =>
     (state.inventory.get(key)?.addon ?? name) !== name ||
-    [...state.addons.values()].some(({ source }) => source?.mentions.has(key));
+    [...state.addons.values()].some((addon) => isMentioned(addon, key));
   return workloads.length > 0 && workloads.every(isTaken);
 }
 

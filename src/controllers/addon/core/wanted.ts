@@ -1,5 +1,5 @@
 // The version that an add-on's accepted files ask for, and how far it has got.
-import type { Digest } from "../../../object/index.ts";
+import { type Digest, parseRefKey } from "../../../object/index.ts";
 import { everyMember } from "./manifests.ts";
 import { exists, type Named, named, type Situation } from "./situation.ts";
 import {
@@ -10,6 +10,7 @@ import {
   type HookPhase,
   isInstalled,
   type Member,
+  NO_OVERRIDES,
   NO_VERSION,
   type ObjectKey,
   type Render,
@@ -22,22 +23,20 @@ import {
 export function wantedOf(situation: Situation, subject: Named): Version | undefined {
   const { source, settings } = subject.addon;
   if (source === undefined) return NO_VERSION;
-  if (source.plain !== undefined) {
-    const manifests = situation.merge(source.plain, source.overrides, "Reconcile");
-    return { id: manifests.digest, content: manifests.digest, manifests };
-  }
+  if (source.plain !== undefined)
+    return { id: source.plain.digest, content: source.plain.digest, manifests: source.plain };
   if (source.input === undefined) return undefined;
   if (settings.mode === "Unmanaged") return UNMANAGED;
   const render = fittingRender(situation, subject);
-  if (render === undefined) return undefined;
-  const manifests = situation.merge(render.manifests, source.overrides, settings.mode);
-  const content = packageContent(source.input, source.overrides);
-  const isDeferred = defersUpgrade(subject.addon, render);
-  return { id: `${render.id} ${manifests.digest}`, content, render: render.id, isDeferred, manifests };
+  return render && versionOf(situation, subject.addon, render);
 }
 
-function packageContent(input: Digest, overrides: Digest): Digest {
-  return `${input} ${overrides}`;
+/** A render with the accepted overrides. Only those that change its objects are a part of its content. */
+export function versionOf({ merge }: Pick<Situation, "merge">, addon: Addon, render: Render): Version {
+  const manifests = merge(render, addon.source?.overrides ?? NO_OVERRIDES, addon.settings);
+  const content = `${render.input} ${manifests.overridden ?? NO_OVERRIDES}`;
+  const isDeferred = defersUpgrade(addon, render);
+  return { id: `${render.id} ${manifests.digest}`, content, render: render.id, isDeferred, manifests };
 }
 
 function defersUpgrade({ settings }: Addon, render: Render): boolean {
@@ -74,11 +73,11 @@ export function isRefreshPending({ requests }: Situation, { name, addon }: Named
   return addon.source?.plain === undefined && (requests.refresh.get(name) ?? addon.refreshed) !== addon.refreshed;
 }
 
-/** The `content` of the accepted files. It is known before a render. */
+/** The `content` of the accepted files. Any render of their input tells it, even one that no longer fits. */
 export function wantedContent(situation: Situation, subject: Named): Digest | undefined {
-  const { source, settings } = subject.addon;
-  if (source?.input === undefined || settings.mode === "Unmanaged") return wantedOf(situation, subject)?.content;
-  return packageContent(source.input, source.overrides);
+  const { addon } = subject;
+  const render = addon.renders.findLast(({ input }) => input === addon.source?.input);
+  return (wantedOf(situation, subject) ?? (render && versionOf(situation, addon, render)))?.content;
 }
 
 /** Whether the accepted files were rolled back automatically, and no user has allowed them or brought them back. */
@@ -114,7 +113,9 @@ export function isInSync(situation: Situation, key: ObjectKey, member: Member): 
 export function isApplied(situation: Situation, addon: Addon): boolean {
   return everyMember(
     activeOf(addon).manifests,
-    (key, member) => member.error === undefined && isInSync(situation, key, member),
+    (key, member) =>
+      member.error === undefined &&
+      (member.isUnread === true || situation.cluster.willApply?.(key) === true || isInSync(situation, key, member)),
   );
 }
 
@@ -140,6 +141,15 @@ export function isReady(situation: Situation, name: AddonName): boolean {
 /** Whether something that is `after` these add-ons must wait. While files are changing, an edit of theirs may yet arrive. */
 export function awaitsDependency(situation: Situation, after: readonly AddonName[] = []): boolean {
   return after.length > 0 && (isChanging(situation) || !after.every((name) => isReady(situation, name)));
+}
+
+/** Whether an add-on's files name an object, even if they cannot be read or are not rendered. */
+export function isMentioned({ source }: Addon, key: ObjectKey): boolean {
+  const member = source?.plain?.members.get(key);
+  if (member !== undefined && member.isUnread !== true) return true;
+  if (source === undefined || source.mentions.size === 0) return false;
+  const { kind, name } = parseRefKey(key);
+  return source.mentions.has(key) || source.mentions.has(`${kind} ${name}`);
 }
 
 /** Whether the accepted files may be an unfinished copy. */

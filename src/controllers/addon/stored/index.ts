@@ -6,3 +6,6 @@
  */
 export { fence, withoutFence } from "./fence.ts";
 export { StateStore } from "./state-store.ts";
+export { Bodies } from "./bodies.ts";
+export { keysFor } from "./manifest-keys.ts";
+export { bodyKeyOf, keyOfManifest, memberFor } from "./members.ts";
