@@ -69,6 +69,16 @@ export interface DeprecatedHolds {
   readonly upgradeHold?: (addon: string | undefined) => UpgradeHold | undefined;
 }
 
+/** @deprecated The engine neither reads nor writes it. */
+export interface ChangesState {
+  readonly removed: readonly (readonly [change: number, keys: readonly string[]])[];
+  readonly unapplied: readonly (readonly [key: string, digest: Digest, change: number])[];
+  readonly joined?: readonly (readonly [addon: string, changes: readonly number[], edits?: readonly number[]])[];
+  readonly copies?: readonly string[];
+  readonly withheld?: readonly string[];
+  readonly errors?: readonly (readonly [key: string, changes: readonly number[]])[];
+}
+
 const PROGRESS = { rendering: "soon", progressing: "waiting", failed: "failed" } as const;
 
 /** Converts the deprecated fields to removal policies. Pure. */

@@ -1,18 +1,16 @@
 import type { ManifestObject } from "../manifest/index.ts";
 import type { Digest, ObjectRef } from "../object/index.ts";
+import type { Finding } from "./prune/finding.ts";
 
 /** How to treat the objects that one add-on no longer declares. With an empty policy, the prune rules alone decide. */
 export interface RemovalPolicy {
-  /** The name under which the add-on is rolled back, if it has been renamed. A pause of that name covers it too. */
+  /** @deprecated Ignored. */
   readonly pinnedAs?: string | undefined;
   /** The add-on is still in the source. Default: not known. */
   readonly isPresent?: boolean | undefined;
   /** The package's workloads were deleted, so its return is an installation. */
   readonly isUninstalled?: boolean | undefined;
-  /**
-   * The digest of the add-on's inputs, as in `PendingVersion.digest`. Set for a package that is in the source, and for each
-   * add-on in `RemovalPolicies.pinned`.
-   */
+  /** @deprecated Ignored. */
   readonly input?: Digest | undefined;
   /**
    * A user has reviewed the add-on's desired objects. Errors in the source then do not block pruning the objects that it no
@@ -33,7 +31,7 @@ export interface RemovalPolicy {
    * created before then, so the rollback does not delete it.
    */
   readonly pinnedTime?: number | undefined;
-  /** The pinned revision lacks the package, but the source has it. Only the pin can then be a reason to delete its objects. */
+  /** @deprecated Ignored. */
   readonly hasReturned?: boolean | undefined;
   /** If set, the add-on's objects are orphaned instead of deleted. The value is the reason. */
   readonly orphan?: string | undefined;
@@ -75,19 +73,13 @@ export interface RemovalWait {
   readonly isConfirmable: boolean;
 }
 
-/**
- * A new version of an add-on. Its objects are not in the desired set yet. Until it is applied, Keelson does not prune the
- * objects that were removed in the same source change.
- */
+/** A new version of an add-on. Its objects are not in the desired set yet. Until it is applied, it delays prunes. */
 export interface PendingVersion {
   readonly addon: string;
   readonly digest: Digest;
   /** The version may add objects, so an object that was removed from another add-on may have moved into this one. */
   readonly isNew: boolean;
-  /**
-   * Whether this version's files mention an object. If so, the object may be moving here from another add-on. Its prune then
-   * waits for this version, even if a different source change removed the object. Default: false for every object.
-   */
+  /** @deprecated Ignored: a version that may add objects delays every prune. */
   readonly mayDeclare?: ((ref: ObjectRef) => boolean) | undefined;
   /** The version is waiting for a dependency. */
   readonly isDelayed: boolean;
@@ -100,6 +92,14 @@ export interface PendingVersion {
   readonly reason: string;
 }
 
+/** Where an object was last declared. */
+export interface RemovalOrigin {
+  readonly addon: string;
+  readonly file: string | undefined;
+  /** It is equal for objects that one change of the source has removed. */
+  readonly change: number | undefined;
+}
+
 /** The removal policies of a set's add-ons. */
 export interface RemovalPolicies {
   /**
@@ -107,8 +107,16 @@ export interface RemovalPolicies {
    * the policy's `hold` or `wait` can expire.
    */
   of(addon: string | undefined): RemovalPolicy;
+  /** Where an object was last declared. Default: where this process has last seen it. */
+  originOf?(key: string): RemovalOrigin | undefined;
+  /**
+   * The controller's reasons not to delete an object that is not desired. Each has the name of a rule in
+   * docs/reference/prune.md. Called each time the prune rules run.
+   */
+  findingsOf?(key: string): readonly Finding[];
+  /** Ignored if there is `findingsOf`. */
   readonly pending: readonly PendingVersion[];
-  /** The add-ons that run a stored revision instead of their files. Default: none. */
+  /** @deprecated Ignored. */
   readonly pinned?: readonly string[];
   /**
    * The keys of the objects that the source declares, but that are not applied while their add-on runs a stored revision.
@@ -116,15 +124,9 @@ export interface RemovalPolicies {
    * has then not introduced it. Default: none.
    */
   readonly withheld?: ReadonlyMap<string, number> | undefined;
-  /**
-   * Keelson ignores the source, because the set is pinned to a revision or because the leader's files are older than
-   * another node's. `pending` is then empty even if the source has new versions.
-   */
+  /** @deprecated Ignored. */
   readonly isSuspended?: boolean;
-  /**
-   * Whether the source's version of a desired object, which may not be active, protects it from pruning. Undefined if the source
-   * lacks the object, or if only a render could tell.
-   */
+  /** @deprecated Ignored. Use `findingsOf`. */
   readonly isProtectedInSource?: (object: {
     readonly key: string;
     readonly manifest: ManifestObject;

@@ -1,5 +1,4 @@
 import { groupKindKey, holdsData, isLongRunning, parseRefKey } from "../object/index.ts";
-import { isLagging } from "./desired.ts";
 import type { EngineState } from "./engine-types.ts";
 import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
@@ -19,7 +18,6 @@ interface StatefulParts {
 export function restoreState(state: EngineState, { judge, objects, kinds }: StatefulParts): void {
   judge.remember(state);
   objects.remember(state.finished ?? []);
-  objects.rememberUnapplied(state.changes?.unapplied.map(([key]) => key) ?? []);
   objects.rememberVerified(state.verified);
   kinds.add(state.kinds);
 }
@@ -40,7 +38,6 @@ export function forgetRemovedJobs(
       againMs = Math.min(againMs, waitMs);
       return true;
     }
-    if (release === undefined && isLagging(objects.desired)) return true;
     // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
     // does not apply to a Helm chart, or while the package's objects are unknown.
     const { isPresent = false, unknown } = policies?.of(of) ?? {};

@@ -4,13 +4,12 @@ import { addonOfFile } from "../../manifest/index.ts";
 import type { Digest, ObjectRef } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
+import type { PendingVersion, RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
 import type { Obstacle } from "../step.ts";
-import type { Found, Outcome } from "./finding.ts";
+import type { Finding, Found, Outcome } from "./finding.ts";
 import type { Inventory, InventoryEntry } from "./inventory.ts";
 import type { Need } from "./needs.ts";
 import type { RemovalEvidence } from "./removal-source.ts";
-import type { Unapplied } from "./unapplied.ts";
 
 /**
  * Returns when an object's pause ends (wall clock, milliseconds); undefined if it is not paused. `file` is the last file
@@ -42,23 +41,14 @@ export interface RemovalOrder {
 /** The inputs of a prune rule, other than the removed object itself. They do not include users' confirmations. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
-  readonly inventory: Pick<Inventory, "of" | "addonOf" | "holdersOf">;
+  readonly inventory: Pick<Inventory, "of" | "holdersOf">;
   /** Explains why an object may be missing from the source although nobody meant to remove it. Default: none. */
   readonly source?: RemovalEvidence | undefined;
   /** The removal policy of each add-on. Default: `{}` for every add-on. */
-  readonly policies?: Pick<RemovalPolicies, "of">;
+  readonly policies?: Pick<RemovalPolicies, "of" | "originOf" | "findingsOf">;
   readonly order?: RemovalOrder | undefined;
-  /**
-   * Returns the source changes that are not applied yet, and so can delay the prune of `object`:
-   * - manifests that were edited in the source change that removed `object`;
-   * - manifests of the object's own add-on that were edited after that change;
-   * - a pending version of another add-on, if it may add objects and its files mention `object`, which may be moving there.
-   *
-   * If this function is omitted, no unapplied change delays a prune.
-   */
-  readonly unappliedWith?: (object: Removed) => readonly Unapplied[];
-  /** Returns the sequence number of the source change that removed an object. */
-  readonly changeOf?: (key: string) => number | undefined;
+  /** See `RemovalPolicies.pending`. Default: none. */
+  readonly pending?: readonly PendingVersion[];
   /** Whether a desired object has this uid. Prevents deleting an object that is now declared under another API group. */
   readonly isDesiredUid: (uid: string) => boolean;
   /** Objects of the set that were removed and are terminating. */
@@ -102,7 +92,11 @@ export interface Removed {
   /** The file and the add-on that last declared the object, if known. */
   readonly file: string | undefined;
   readonly addon: string | undefined;
+  /** See `RemovalOrigin.change`. */
+  readonly change?: number | undefined;
   readonly policy: RemovalPolicy;
+  /** See `RemovalPolicies.findingsOf`. Default: none. */
+  readonly given?: readonly Finding[] | undefined;
   /**
    * Set if the object's kind is not pruned, but the object must be deleted anyway because `ref` is deleted. `ref` is the
    * object's Namespace, its CRD or, for a webhook, its backend.
@@ -140,7 +134,10 @@ interface RuleRow {
   readonly doc?: readonly [condition: string, outcome: string];
 }
 
-/** A rule that checks each object independently. */
+/**
+ * A rule that checks each object independently. If it finds nothing, the findings in `Removed.given` that have its name
+ * count instead.
+ */
 export interface ObjectRule extends RuleRow {
   readonly find: (object: Removed, facts: PruneFacts) => Found | undefined;
 }
@@ -156,7 +153,8 @@ export interface BatchRule extends RuleRow {
 /** Looks up what is known about a removed object. */
 export function removedOf(live: LiveRecord, facts: Pick<PruneFacts, "inventory" | "source" | "policies">): Removed {
   const entry = facts.inventory.of(live.key);
-  const file = entry.files[0] ?? facts.source?.fileOf?.(live.ref);
-  const addon = live.package ?? (file === undefined ? facts.inventory.addonOf(live.key) : addonOfFile(file));
-  return { live, entry, file, addon, policy: facts.policies?.of(addon) ?? {} };
+  const origin = facts.policies?.originOf?.(live.key);
+  const file = origin?.file ?? entry.file ?? facts.source?.fileOf?.(live.ref);
+  const addon = origin?.addon ?? live.package ?? (file === undefined ? undefined : addonOfFile(file));
+  return { live, entry, file, addon, change: origin?.change, policy: facts.policies?.of(addon) ?? {} };
 }

@@ -1,23 +1,12 @@
-import { addonOf, addonOfFile } from "../../manifest/index.ts";
-import { type ObjectRef, refKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 
 /** What Keelson remembers about an object that the source no longer declares. */
 export interface InventoryEntry {
-  /** The files that declared the object just before its removal. Empty if unknown. */
-  readonly files: readonly string[];
-  /** The object's add-on. Set if the add-on is known but the file is not. */
-  readonly addon?: string | undefined;
-  /** The sequence number of the last desired set that contained the object. Undefined if that is not known. */
-  readonly set?: number | undefined;
+  /** The file that last declared the object, if this process has seen that. */
+  readonly file?: string | undefined;
   /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
-  /**
-   * Sequence numbers of source changes. The first is the change that removed the object. The rest are earlier changes that
-   * the object's add-on had not applied by then. Empty if the current change removed the object.
-   */
-  readonly changes: readonly number[];
   /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
   readonly knownBroken: ReadonlySet<string>;
   /** The source has been missing or empty at some point since it last declared the object. */
@@ -36,15 +25,11 @@ export interface InventoryEntry {
    * The object is deleted only if a user confirms its deletion explicitly. Set in these cases:
    * - The status has reported that the object needs a confirmation.
    * - A user confirmed other deletions, which would have unblocked this one as a side effect.
-   * - Its last manifest protected it, but could not be applied.
    */
   readonly needsConfirmation?: boolean;
 }
 
-/**
- * The part of the {@link Inventory} that the engine stores, as JSON. The other fields of an {@link InventoryEntry} are
- * stored elsewhere: `files` and `set` by the source, and `changes` by the class `Changes`.
- */
+/** The part of the {@link Inventory} that the engine stores, as JSON. */
 export interface MissingState {
   /** The keys of the source's problems, such as unreadable files, in the last snapshot. */
   readonly broken: readonly string[];
@@ -74,33 +59,15 @@ export interface InventoryOptions {
   readonly isInitialSearch?: boolean;
 }
 
-/** Where an object was last declared. */
-export type Origin = Pick<InventoryEntry, "files" | "set">;
-
-/**
- * A placeholder reference for a package's stored record and hook objects. With it, the prune rules can delete the record
- * and the hooks under the same conditions as the package's other objects.
- */
-export function packageRef(name: string): ObjectRef {
-  return { group: "keelson.dev", kind: "Addon", namespace: "", name };
-}
-
-const PACKAGES = refKey(packageRef(""));
-
-/** Whether a key is that of a {@link packageRef}. */
-export function isPackageKey(key: string): boolean {
-  return key.startsWith(PACKAGES);
-}
-
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
- * Tracks the objects that were removed from the source. For each object, it stores where the object was declared, when and
- * by which change it was removed, and which errors the source has had since. A set's engine and source share one inventory.
+ * Tracks the objects that have left the desired set: when they did, and what a user was told about them. For a set without a
+ * `RemovalSource`, it also tracks the errors that may hide them.
  */
 export class Inventory {
-  readonly #entries: Map<string, Partial<InventoryEntry>> = new Map();
+  readonly #entries: Map<string, InventoryEntry> = new Map();
   /**
    * The uids of objects whose deletion needs a confirmation, but that this process has not seen as removed yet. Once it has,
    * the uid is removed here and `needsConfirmation` is set on the object's entry.
@@ -126,7 +93,7 @@ export class Inventory {
     this.#initialBroken = this.#broken;
     this.#wasEmpty = state?.wasEmpty ?? false;
     for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? []) {
-      this.#update(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
+      this.#entries.set(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
       if (flags.needsConfirmation === true) this.#inherited.add(key);
     }
     return this;
@@ -152,31 +119,21 @@ export class Inventory {
     this.#isInitialSearch = false;
   }
 
-  /**
-   * Updates the inventory from a new snapshot of the source. `now` is a monotonic time. `changesOf` returns the
-   * `InventoryEntry.changes` of a newly removed object, given its add-on and its key.
-   */
-  advance(
-    desired: DesiredSet,
-    now: number,
-    changesOf: (addon: string, key: string) => readonly number[] = () => [],
-  ): void {
+  /** Updates the inventory from a new desired set. `now` is a monotonic time. */
+  advance(desired: DesiredSet, now: number): void {
     const previous = this.#desired;
     if (previous === undefined) this.#startedMs = now;
-    for (const [key, { origin, manifest }] of previous?.objects ?? []) {
-      const known = this.#entries.get(key);
-      if (desired.objects.has(key) || known?.sinceMs !== undefined) continue;
-      const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
-      this.#update(key, { files: [origin.file], ...known, ...since, changes: changesOf(addonOf(manifest), key) });
-    }
-    for (const [key, { sinceMs }] of this.#entries) {
+    const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
+    for (const [key, { origin }] of previous?.objects ?? [])
+      if (!desired.objects.has(key)) this.#entries.set(key, { file: origin.file, ...since });
+    for (const key of this.#entries.keys()) {
       if (!desired.objects.has(key)) continue;
       this.#entries.delete(key);
-      if (sinceMs !== undefined) this.#returns += 1;
+      this.#returns += 1;
     }
     if (desired.isEmpty) {
       this.#wasEmpty = true;
-      for (const key of this.keys()) this.#update(key, { sinceEmpty: true });
+      for (const key of this.keys()) this.note(key, { sinceEmpty: true });
     }
     this.#broken = new Set(desired.broken);
     this.#desired = desired;
@@ -206,18 +163,14 @@ export class Inventory {
 
   /** The entry of an object that is missing from the current snapshot, with defaults for unknown fields. */
   of(key: string): InventoryEntry {
-    const known = this.#entries.get(key);
-    // Avoid a copy if no default is needed: the rules call this several times for each object.
-    if (known !== undefined && hasAllFields(known)) return known;
-    return {
-      files: [],
-      changes: [],
-      knownBroken: this.#initialBroken,
-      sinceEmpty: this.#wasEmpty,
-      sinceMs: this.#startedMs,
-      isLeftOver: this.#isInitialSearch,
-      ...known,
-    };
+    return (
+      this.#entries.get(key) ?? {
+        knownBroken: this.#initialBroken,
+        sinceEmpty: this.#wasEmpty,
+        sinceMs: this.#startedMs,
+        isLeftOver: this.#isInitialSearch,
+      }
+    );
   }
 
   /**
@@ -234,17 +187,6 @@ export class Inventory {
   note(key: string, change: Partial<InventoryEntry>): void {
     this.#entries.set(key, { ...this.of(key), ...change });
     if (change.needsConfirmation !== undefined) this.#inherited.delete(key);
-  }
-
-  /** The add-on that last declared an object, if known. Only for objects from plain files, not from packages. */
-  addonOf(key: string): string | undefined {
-    const { files: [file] = [], addon } = this.#entries.get(key) ?? {};
-    return file === undefined ? addon : addonOfFile(file);
-  }
-
-  /** Records the add-on of objects that may have been removed from the source while Keelson was not running. */
-  setAddon(keys: readonly string[], addon: string): void {
-    for (const key of keys) if (this.#desired?.objects.has(key) !== true) this.#update(key, { addon });
   }
 
   /** Restores `EngineState.passedOver`: the uids of the objects that need a confirmation. */
@@ -266,37 +208,10 @@ export class Inventory {
     return [...this.#unseen];
   }
 
-  /** Records where an object was last declared. The object need not exist in the cluster. */
-  setOrigin(key: string, origin: Origin): void {
-    this.#update(key, origin);
-  }
-
-  /** Replaces `InventoryEntry.changes` for all removed objects. */
-  setChanges(changes: ReadonlyMap<string, readonly number[]>): void {
-    for (const key of new Set([...this.#entries.keys(), ...changes.keys()]))
-      this.#update(key, { changes: changes.get(key) ?? [] });
-  }
-
-  /**
-   * Replaces the records of where objects were last declared. Clears every existing `InventoryEntry.set`, because sequence
-   * numbers from different processes cannot be compared.
-   */
-  setOrigins(origins: ReadonlyMap<string, Origin>): void {
-    for (const key of this.#entries.keys()) this.#update(key, { set: undefined });
-    for (const [key, origin] of origins) this.#update(key, origin);
-  }
-
-  /**
-   * Forgets the objects that are not in `live`. If the source has recorded where such an object was declared, only that
-   * location is kept. It is needed if an etcd restore brings the object back.
-   */
+  /** Forgets the objects that are not in `live`. */
   retain(live: ReadonlySet<string>): void {
     this.#unseen.clear();
-    for (const [key, { files = [], set }] of this.#entries) {
-      if (live.has(key) || isPackageKey(key) || this.#desired?.objects.has(key) === true) continue;
-      if (set === undefined) this.#entries.delete(key);
-      else this.#entries.set(key, { files, set });
-    }
+    for (const key of this.#entries.keys()) if (!live.has(key)) this.#entries.delete(key);
   }
 
   /**
@@ -323,20 +238,6 @@ export class Inventory {
 
   /** The keys of the objects that are known to be removed. They need not be in the cluster any more. */
   keys(): readonly string[] {
-    return [...this.#entries].flatMap(([key, { sinceMs }]) => (sinceMs === undefined ? [] : key));
+    return [...this.#entries.keys()];
   }
-
-  /** The keys of the objects for which it is known which files last declared them. */
-  withOrigin(): readonly string[] {
-    return [...this.#entries].flatMap(([key, { files }]) => (files?.length ? key : []));
-  }
-
-  #update(key: string, change: Partial<InventoryEntry>): void {
-    this.#entries.set(key, { ...this.#entries.get(key), ...change });
-  }
-}
-
-function hasAllFields(entry: Partial<InventoryEntry>): entry is InventoryEntry {
-  const { files, changes, knownBroken, sinceEmpty, sinceMs, isLeftOver } = entry;
-  return ![files, changes, knownBroken, sinceEmpty, sinceMs, isLeftOver].includes(undefined);
 }

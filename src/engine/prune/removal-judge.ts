@@ -4,19 +4,17 @@ import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { isConfirmable, type Kept, objectToRemove, type Removal, recheckAt, type Step } from "../step.ts";
-import { Changes } from "./changes.ts";
 import type { ShownReasons } from "./confirmations.ts";
 import { type PausedUntil, type PruneFacts, removedOf } from "./facts.ts";
 import { Inventory } from "./inventory.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
-import { Recall } from "./recall.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
 import { candidatesIn, factsOf, type Situation } from "./situation.ts";
 
 /** The dependencies of a {@link RemovalJudge}. */
-export interface RemovalJudgePorts extends Omit<Situation, "inventory" | "changes"> {
+export interface RemovalJudgePorts extends Omit<Situation, "inventory"> {
   readonly requests: Requests;
   /** The record of removed objects, shared with the manifest source. Default: a new, empty one. */
   readonly inventory?: Inventory | undefined;
@@ -38,7 +36,12 @@ const SOURCE_MS = 1_000;
 const TOGETHER_MS = 100;
 
 /** The rules that may stop blocking a prune once another object has been applied or deleted. */
-const AWAITS_STEPS: ReadonlySet<string> = new Set(["change-incomplete", "dependency", ...NEED_RULE_NAMES]);
+const AWAITS_STEPS: ReadonlySet<string> = new Set([
+  "change-incomplete",
+  "package-not-rendered",
+  "dependency",
+  ...NEED_RULE_NAMES,
+]);
 
 /** The cached result of the prune rules for all removed objects. */
 interface Judgement {
@@ -58,7 +61,6 @@ export class RemovalJudge {
   readonly #reads: ClusterReads;
   /** Lets concurrent deletes share one scan of the source. */
   readonly #checks: Singleflight<void>;
-  readonly #recall: Recall;
   #isOn = true;
   /** Whether applying or deleting another object may unblock a held prune. */
   #awaitsSteps = false;
@@ -68,14 +70,8 @@ export class RemovalJudge {
 
   constructor(ports: RemovalJudgePorts, state?: EngineState) {
     const { clock, requests, inventory = new Inventory(), isInitialSearch = false } = ports;
-    const addonOf = (key: string): string | undefined =>
-      ports.objects.get(key)?.live?.package ?? inventory.addonOf(key);
-    this.#ports = { ...ports, inventory, changes: new Changes(inventory, addonOf) };
+    this.#ports = { ...ports, inventory };
     this.#memory = new PruneMemory(this.#ports, state, isInitialSearch);
-    this.#recall = new Recall(this.#ports, () => {
-      this.#forget();
-      ports.onChange?.();
-    });
     this.#checks = new Singleflight(clock, CHECK_MS);
     this.#reads = new ClusterReads({
       clock,
@@ -103,8 +99,7 @@ export class RemovalJudge {
     let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, recheckAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
-    // Until an object's add-on is known, every add-on's restrictions apply to it. Those must not become permanent.
-    this.#memory.noteKept(kept, (each) => isExecuting?.() === true && !this.#recall.awaitsAddon(each));
+    this.#memory.noteKept(kept, isExecuting?.() === true);
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
     this.#judgement = { removals, generation, until };
     return removals;
@@ -139,12 +134,12 @@ export class RemovalJudge {
     // While the whole set is pinned, the source does not decide what is desired.
     if (source === undefined || objects.desired.isHeld) return 0;
     if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return Infinity;
+    if (objects.desired.policies?.findingsOf?.(key).some(({ doubt }) => doubt !== undefined)) return Infinity;
     return Math.max(0, source.settlesAt(ref) - clock.monotonic());
   }
 
   /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
   async checkContents(signal: AbortSignal): Promise<void> {
-    await this.recall(signal);
     const toRemove = [...this.judge().values()].flatMap((each) => objectToRemove(each) ?? []);
     await Promise.all(
       toRemove.filter((live) => !this.#isSettling(live)).map((live) => this.#reads.beforeDeleting(live, signal)),
@@ -164,11 +159,6 @@ export class RemovalJudge {
   get unexplained(): string | undefined {
     const isDue = (each: Removal): each is Kept => isConfirmable(each) && !this.#reads.covers(each.live.key);
     return [...this.#current().values()].find(isDue)?.live.key;
-  }
-
-  /** Asks the source which files declared the objects that were removed before this process started. See {@link Recall}. */
-  recall(signal: AbortSignal): Promise<void> {
-    return this.#recall.run(signal);
   }
 
   /** Called before a new desired set takes effect. */
@@ -202,7 +192,9 @@ export class RemovalJudge {
 
   /** The add-on that last declared an object, if known. */
   lastAddonOf(live: LiveRecord): string | undefined {
-    return removedOf(live, this.#ports).addon;
+    const { objects, inventory, source } = this.#ports;
+    const origin = objects.desired.policies?.originOf?.(live.key);
+    return origin?.addon ?? removedOf(live, { inventory, source }).addon;
   }
 
   /** Whether an add-on is paused as a whole. */
@@ -255,7 +247,9 @@ export class RemovalJudge {
 
   /** The state that must survive a restart. For the arguments see `Knowledge`. */
   state(isComplete: boolean, isUnavailable: (key: string) => boolean): PruneState {
-    return this.#memory.state({ isComplete, isUnavailable }, [...this.#current().values()]);
+    // The rules record which objects need a confirmation.
+    this.#current();
+    return this.#memory.state({ isComplete, isUnavailable });
   }
 
   /**

@@ -23,10 +23,7 @@ export interface RemovalEvidence {
   lastingDoubtOf?(ref: ObjectRef, ignored?: readonly LastingDoubt[]): string | undefined;
   /** The file that last declared the object, if known. */
   fileOf?(ref: ObjectRef): string | undefined;
-  /**
-   * The time at which the latest series of edits began, in monotonic milliseconds. Edits within the settle time
-   * (`--prune-settle`) of each other form one change.
-   */
+  /** @deprecated Ignored. Use `RemovalOrigin.change`. */
   readonly changeBegan?: number | undefined;
   /** The time until which the source counts as still changing, in monotonic milliseconds. No object is pruned before then. */
   settlesAt(ref: ObjectRef): number;
@@ -39,10 +36,7 @@ export interface RemovalSource extends RemovalEvidence {
    * RemovalEvidence} methods are up to date. Rejects only with `Aborted`.
    */
   scanNow(signal: AbortSignal): Promise<void>;
-  /**
-   * Finds out which files declared these objects. Used for objects that were removed before this process started. Rejects
-   * only with `Aborted`.
-   */
+  /** @deprecated Never called. Use `RemovalPolicies.originOf`. */
   recall?(keys: readonly string[], signal: AbortSignal): Promise<void>;
 }
 

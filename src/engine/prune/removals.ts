@@ -30,7 +30,10 @@ export function judgeRemovals(
   facts: PruneFacts,
   confirmed: Confirmed = NOTHING_CONFIRMED,
 ): ReadonlyMap<string, Removal> {
-  const objects = [...candidates].map((live) => removedOf(live, facts));
+  const objects = [...candidates].map((live) => ({
+    ...removedOf(live, facts),
+    given: facts.policies?.findingsOf?.(live.key),
+  }));
   const first = new Judgement(objects, facts, confirmed);
   // Some objects must be deleted although their kind is not pruned, for example because their Namespace is deleted. The
   // first run of the rules keeps them, and a run never reverses that decision. So mark them with `takenBy`, and run the
@@ -47,13 +50,16 @@ export function judgeRemovals(
  */
 interface Row {
   readonly object: Removed;
-  /** The reasons not to delete the object, keyed by the rule's index in `RULES`. Undefined until a rule matches. */
+  /** The reasons not to delete the object, keyed by their rank: the rule's index in `RULES`, plus a fraction. Undefined until a rule matches. */
   findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
 
 const DELETED: Outcome = { open: [], primary: undefined };
-const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? [{ name: rule.name, find: rule.find, at }] : []));
+const OBJECT_RULES = RULES.flatMap((rule, at) => {
+  const isFirst = RULES.findIndex(({ name }) => name === rule.name) === at;
+  return "find" in rule ? [{ name: rule.name, find: rule.find, at, isFirst }] : [];
+});
 
 class Judgement implements Batch {
   readonly objects: readonly Removed[];
@@ -136,12 +142,18 @@ class Judgement implements Batch {
 
 function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
   let findings: Row["findings"];
-  OBJECT_RULES.forEach(({ name, find, at }) => {
-    const found = find(object, facts);
-    if (found === undefined) return;
+  const add = (rank: number, finding: Finding): void => {
     findings ??= new Map();
-    findings.set(at, { ...found, rule: name });
-  });
+    findings.set(rank, finding);
+  };
+  for (const { name, find, at, isFirst } of OBJECT_RULES) {
+    const found = find(object, facts);
+    if (found !== undefined) add(at, { ...found, rule: name });
+    else if (isFirst)
+      object.given?.forEach((each, index, { length }) => {
+        if (each.rule === name) add(at + index / length, each);
+      });
+  }
   return findings;
 }
 

@@ -152,7 +152,7 @@ function* operators(batch: Batch, facts: PruneFacts): Findings {
     const staying = need.resources.filter((key) => !batch.isDeleting(key));
     if (staying.length === 0) continue;
     const together = batch.objects.filter(
-      (each) => !isCustomResource(each.live.ref) && isTogether(each, by, facts) && mayOperate(each, by),
+      (each) => !isCustomResource(each.live.ref) && isTogether(each, by) && mayOperate(each, by),
     );
     if (!together.some(({ live }) => isWorkload(live.ref) && batch.mayGo(live.key))) continue;
     const message = `its operator may still have to remove the finalizers of ${describeSome(staying)}: delete those first`;
@@ -162,11 +162,9 @@ function* operators(batch: Batch, facts: PruneFacts): Findings {
   }
 }
 
-function isTogether(a: Removed, b: Removed, { changeOf }: PruneFacts): boolean {
+function isTogether(a: Removed, b: Removed): boolean {
   if (a.addon !== undefined && a.addon === b.addon) return true;
-  return (
-    a.live.package === undefined && b.live.package === undefined && changeOf?.(a.live.key) === changeOf?.(b.live.key)
-  );
+  return a.live.package === undefined && b.live.package === undefined && a.change === b.change;
 }
 
 /** Blocks the deletion of a removed add-on while another add-on that depends on it still exists. */

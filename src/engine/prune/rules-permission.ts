@@ -1,6 +1,5 @@
 // The fifth group of prune rules: may Keelson delete the object now, without a confirmation?
 
-import { addonOfFile } from "../../manifest/index.ts";
 import { holdsData, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../../object/index.ts";
 import { describePause } from "../step.ts";
 import type { Batch, PruneFacts, Rule } from "./facts.ts";
@@ -46,14 +45,8 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "paused",
     doc: ["The object, its file or its add-on is paused.", "deleted when the pause ends"],
-    find: ({ live, file, addon, policy }, { pausedUntil, policies }) => {
-      // Ask for the file's add-on too. If the object moved there during the pause, its labels still name its former package.
-      const pinnedAs = policy.pinnedAs ?? (file === undefined ? undefined : policies?.of(addonOfFile(file)).pinnedAs);
-      const end =
-        pausedUntil?.(live.ref, file, { addon, digest: undefined }) ??
-        (pinnedAs === undefined
-          ? undefined
-          : pausedUntil?.(live.ref, pinnedAs, { addon: pinnedAs, digest: undefined }));
+    find: ({ live, file, addon }, { pausedUntil }) => {
+      const end = pausedUntil?.(live.ref, file, { addon, digest: undefined });
       return end === undefined
         ? undefined
         : { effect: "wait", isStuck: true, isFirm: true, message: describePause(end), until: "the pause ends" };
@@ -67,7 +60,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "not-confirmed",
     doc: [
-      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was [never applied](#protections-that-were-not-applied).",
+      "It is in no inventory, for example after the state was lost. Or it needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was [never applied](#protections-that-were-not-applied).",
       "needs confirmation",
     ],
     findAll: notConfirmed,
@@ -99,10 +92,11 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
 /** Once an object has been reported as needing a confirmation, blocks its deletion until a user confirms that object. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
   const message = "it was held or about to be protected, and no confirmation has listed it";
-  for (const { live, entry } of batch.objects) {
-    if (entry.needsConfirmation !== true || batch.isRequested(live)) continue;
+  for (const { live, entry, given } of batch.objects) {
+    const found = given?.find(({ rule }) => rule === "not-confirmed");
+    if ((found === undefined && entry.needsConfirmation !== true) || batch.isRequested(live)) continue;
     if (batch.outcomeOf(live.key)?.open.some(({ effect, rule }) => effect === "confirm" && rule !== "not-confirmed"))
       continue;
-    yield [live.key, { effect: "confirm", message, isLeftOver: holdsData(live.ref) }];
+    yield [live.key, { effect: "confirm", message: found?.message ?? message, isLeftOver: holdsData(live.ref) }];
   }
 }

@@ -3,8 +3,6 @@
 import type { ObjectRule, PruneFacts, Removed } from "./facts.ts";
 import type { Found } from "./finding.ts";
 import { LASTING, type LastingDoubt } from "./removal-source.ts";
-import { awaiting, unappliedFor } from "./rules-change.ts";
-import type { Unapplied } from "./unapplied.ts";
 
 /** The reason shown for a prune that is held because a file is unreadable or a package does not render. */
 export function describeUnreadable(file: string): string {
@@ -17,7 +15,8 @@ export const WAS_EMPTY =
   "the directory was missing or empty after it last declared this object: restore it, or confirm the deletion";
 
 const UNTIL_FIXED = "this is fixed and the source still lacks the object";
-const FIX_FIRST = "Fix the source first: it may still declare them.";
+/** The remedy for a prune that an error in the source holds. */
+export const FIX_FIRST = "Fix the source first: it may still declare them.";
 const CHECK_FIRST = "Check first that this is the right directory.";
 
 /**
@@ -40,10 +39,18 @@ function doubt(find: ObjectRule["find"]): ObjectRule["find"] {
   };
 }
 
-function untilFixed(message: string | undefined): Found | undefined {
+/** The result for an object that an error in the source may hide. */
+export function untilFixed(message: string): Found;
+export function untilFixed(message: string | undefined): Found | undefined;
+export function untilFixed(message: string | undefined): Found | undefined {
   return message === undefined
     ? undefined
     : { effect: "wait", isStuck: true, message, until: UNTIL_FIXED, remedy: FIX_FIRST };
+}
+
+/** The result for an object that is missing from a directory which may be the wrong one. */
+export function untilConfirmed(message: string): Found {
+  return { effect: "confirm", message, remedy: CHECK_FIRST };
 }
 
 export const SOURCE_RULES: readonly ObjectRule[] = [
@@ -55,28 +62,17 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   },
   {
     name: "delayed",
-    doc: ["It is declared, and waits for a [dependency](../guides/safe-upgrades.md).", "stays"],
-    find: ({ live }, { desired }) =>
-      desired.delayed?.has(live.key)
-        ? { effect: "keep", doubt: "first", message: "its new version waits for a dependency (keelson.dev/after)" }
-        : undefined,
-  },
-  {
-    name: "delayed",
-    doc: [
-      "Its add-on is rolled back, but the undone change did not introduce it: see [what a pin covers](versions.md#what-a-pin-covers).",
-      "stays while that revision is active",
-    ],
-    find: (object, facts) =>
-      precedesUndoneChange(object, facts)
-        ? {
-            effect: "keep",
-            // If its removal is already recorded, the next revision must not count it as a part of the pinned version.
-            doubt: object.entry.isRemoved === true ? undefined : "first",
-            message: "its add-on is rolled back, and the undone change did not create it",
-            until: "another version of its add-on is applied",
-          }
-        : undefined,
+    doc: ["Files or a pinned version declare it, and that version [waits or is not active](versions.md).", "stays"],
+    find: (object, facts) => {
+      if (facts.desired.delayed?.has(object.live.key))
+        return {
+          effect: "keep",
+          doubt: "first",
+          message: "its new version waits for a dependency (keelson.dev/after)",
+        };
+      const message = "its add-on is rolled back, and the undone change did not create it";
+      return precedesUndoneChange(object, facts) ? { effect: "keep", doubt: "first", message } : undefined;
+    },
   },
   {
     name: "mentioned",
@@ -110,14 +106,12 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   },
   {
     name: "source-was-empty",
-    find: doubt(({ entry }) =>
-      entry.sinceEmpty ? { effect: "confirm", message: WAS_EMPTY, remedy: CHECK_FIRST } : undefined,
-    ),
+    find: doubt(({ entry }) => (entry.sinceEmpty ? untilConfirmed(WAS_EMPTY) : undefined)),
   },
   {
     name: "doubtful-source",
     doc: [
-      "In the change that removed it, or later, a file became unreadable or empty, or its folder lost its mount or is an empty volume. The time in which its add-on was pinned, or waited for a render, counts too. Or this node lags behind in a rolling upgrade.",
+      "An [add-on that it waits for](#which-add-ons-a-deletion-waits-for) has an unreadable or empty file, or its folder lost its mount or is an empty volume.",
       "deleted when that is fixed (held)",
     ],
     find: doubt(({ live }, { source }) => untilFixed(source?.doubtOf(live.ref, LASTING))),
@@ -141,20 +135,16 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "package-not-rendered",
     doc: [
-      "Its package has neither a stored nor a new render. Or it may have moved into a package whose new version is not applied: that package changed in the same change, or its files name the object.",
+      "A package that it waits for has no render of its files, so it may have moved there.",
       "deleted when that package renders (held if it fails)",
     ],
     find: doubt(ofUnknownAddon),
   },
 ];
 
-/**
- * Whether a rollback has taken an object out of the desired set that it must not delete. If the pin covers the object, that
- * does not depend on the source, which may be unreadable or outdated.
- */
-function precedesUndoneChange({ live, entry, policy }: Removed, { desired }: PruneFacts): boolean {
-  const isRemoved = entry.isRemoved === true && policy.hasReturned !== true;
-  const isUndone = !isRemoved && policy.isUndone?.(live.key) !== false;
+/** See `RemovalPolicies.withheld`. */
+function precedesUndoneChange({ live, policy }: Removed, { desired }: PruneFacts): boolean {
+  const isUndone = policy.isUndone?.(live.key) !== false;
   const before = desired.policies?.withheld?.get(live.key) ?? (isUndone ? policy.pinnedTime : undefined);
   return before !== undefined && live.hasApplyEntry && (live.created || 0) < before;
 }
@@ -165,7 +155,7 @@ function lastingDoubt({ live, entry }: Removed, { source, desired }: PruneFacts)
   const ignored: readonly LastingDoubt[] = live.hasApplyEntry ? [] : ["other source"];
   const message = source?.lastingDoubtOf?.(live.ref, ignored) ?? source?.doubtOf(live.ref, ignored);
   if (message === undefined || message === source?.doubtOf(live.ref, LASTING)) return undefined;
-  const found: Found = { effect: "confirm", message, remedy: CHECK_FIRST };
+  const found: Found = untilConfirmed(message);
   // A leftover was already removed before the directory became empty or was replaced, so its removal is not in question.
   // `doubt: "late"` records that.
   return entry.isLeftOver && !desired.isEmpty ? { ...found, doubt: "late" } : found;
@@ -180,19 +170,7 @@ function untilSettled(
   return untilMs > now ? { effect: "wait", message: "", isFirm: true, untilMs } : undefined;
 }
 
-/**
- * Blocks the deletion of an object that may belong to a package that is not rendered yet. Without a render, Keelson does not
- * know which objects the package contains. The package may be the object's last known add-on, or the object may have just
- * moved into it.
- */
-function ofUnknownAddon(object: Removed, facts: PruneFacts): Found | undefined {
-  const growing = unappliedFor(object, facts).filter(({ file, isNew }) => file === undefined && isNew);
-  const isNaming = ({ state, mayDeclare }: Unapplied): boolean =>
-    state !== "failed" && mayDeclare?.(object.live.ref) === true;
-  const coming = growing.find(isNaming) ?? growing[0];
-  if (coming !== undefined && coming.state !== "failed") return awaiting(coming, object, facts);
-  const own = object.live.package === undefined ? undefined : object.policy.unknown;
-  const message = coming === undefined ? own : `it may belong to a package without a render: ${coming.reason}`;
-  const until = `package ${coming?.addon ?? object.addon} is applied and does not declare the object`;
-  return message === undefined ? undefined : { effect: "wait", isStuck: true, message, until, remedy: FIX_FIRST };
+function ofUnknownAddon({ live, addon, policy: { unknown } }: Removed): Found | undefined {
+  const found = untilFixed(live.package === undefined ? undefined : unknown);
+  return found && { ...found, until: `package ${addon} is applied and does not declare the object` };
 }

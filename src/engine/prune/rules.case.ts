@@ -39,13 +39,11 @@ export interface Row {
 
 const withPackage = (state: "failed" | "unmanaged") =>
   policiesFrom({ packages: new Map([["dns", { input: "v1:x", rendered: undefined, state }]]) }, {});
-export const REJECTED = {
-  key: "b",
+const REJECTED = {
   digest: "v1:b",
   addon: "b.yaml",
   isNew: true,
-  file: "b.yaml",
-  package: undefined,
+  isDelayed: false,
   state: "failed",
   reason: "b failed",
 } as const;
@@ -231,7 +229,7 @@ export const rows: readonly Row[] = [
     filter: "change-incomplete",
     verdict: "keep",
     isConfirmable: true,
-    context: { unappliedWith: () => [REJECTED] },
+    context: { pending: [REJECTED] },
   },
   {
     row: "a claim that an automatic rollback lacks",

@@ -3,8 +3,9 @@ import { describe, expect, it } from "vitest";
 import type { LiveRecord } from "../live/record.ts";
 import { desired, desiredSet, judgeIn, live, type PruneContext, pruneContext } from "../samples.case.ts";
 import { removedOf } from "./facts.ts";
+import type { Finding } from "./finding.ts";
 import { Inventory } from "./inventory.ts";
-import { evidenceWith, leftBeside, other, REJECTED, type Row, rows } from "./rules.case.ts";
+import { evidenceWith, leftBeside, other, type Row, rows } from "./rules.case.ts";
 import { RULES } from "./rules.ts";
 
 /** The deciding rule and the outcome for one object; undefined if it is deleted. */
@@ -50,36 +51,17 @@ describe("judgePrune", () => {
     expect(judgePrune(live({}, { package: "p" }), context)?.verdict).toMatchObject({ kind: "wait" });
   });
 
-  it("offers a confirmation once a prune has waited five minutes for a dependency", () => {
-    const unappliedWith = () => [{ ...REJECTED, state: "waiting", isDelayed: true } as const];
-    const at = (now: number) =>
-      judgePrune(live({}), pruneContext({ unappliedWith, inventory: leftBeside([]), now }))?.verdict;
+  it("reports the findings of the controller in the order of the rules", () => {
+    const findingsOf = (): readonly Finding[] => [
+      { rule: "change-incomplete", effect: "wait", isStuck: true, message: "b failed" },
+      { rule: "doubtful-source", effect: "wait", isStuck: true, message: "c is empty" },
+      { rule: "doubtful-source", effect: "confirm", message: "it was empty" },
+    ];
 
-    expect([at(299_000), at(301_000)]).toMatchObject([{ kind: "wait" }, { kind: "keep", isConfirmable: true }]);
-  });
-
-  it.each([
-    { addon: "web/", file: "web/config.yaml", filter: "change-incomplete" },
-    { addon: "web/", file: "web/deployment.yaml", filter: "change-incomplete" },
-    { addon: "db/", file: "db/config.yaml", filter: undefined },
-  ])("holds a prune for a failed update in any file of the same add-on: %j", ({ filter, ...place }) => {
-    const inventory = leftBeside([]);
-    inventory.setOrigin(live({}).key, { files: ["web/config.yaml"] });
-    const unappliedWith = () => [{ ...REJECTED, ...place, isNew: false }];
-
-    expect(judgePrune(live({}), pruneContext({ unappliedWith, inventory }))?.filter).toBe(filter);
-  });
-
-  it.each([
-    { key: "Secret/default/b", of: "other", isPresent: true, filter: undefined },
-    { key: "ConfigMap/default/b", of: "other", isPresent: true, filter: "change-incomplete" },
-    { key: "Secret/default/b", of: "p", isPresent: true, filter: "change-incomplete" },
-    { key: "Secret/default/b", of: "other", isPresent: false, filter: "change-incomplete" },
-  ])("holds a package's ConfigMap only for a failure that may replace it: %j", ({ key, of, isPresent, filter }) => {
-    const unappliedWith = () => [{ ...REJECTED, key, package: of }];
-    const context = pruneContext({ unappliedWith, policies: { of: () => ({ isPresent }) } });
-
-    expect(judgePrune(live({}, { package: "p" }), context)?.filter).toBe(filter);
+    expect(judgePrune(live({}), pruneContext({ policies: { of: () => ({}), findingsOf } }))?.verdict).toMatchObject({
+      reason: "c is empty; it was empty; b failed",
+      isConfirmable: true,
+    });
   });
 
   it("deletes an object that matches no row", () => {

@@ -1,15 +1,14 @@
 import type { Clock } from "../../async/index.ts";
-import type { GroupKind } from "../../object/index.ts";
+import { addonOf } from "../../manifest/index.ts";
+import { describeRef, type GroupKind } from "../../object/index.ts";
 import { policiesFrom } from "../deprecated-policies.ts";
 import type { PrunePolicy } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
-import type { RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
-import type { Changes } from "./changes.ts";
-import type { PruneFacts, Removed } from "./facts.ts";
+import type { PendingVersion, RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
+import type { PruneFacts } from "./facts.ts";
 import type { Inventory } from "./inventory.ts";
 import type { RemovalSource } from "./removal-source.ts";
-import { sameChangeAs, type Unapplied, unappliedOf } from "./unapplied.ts";
 
 /** The parts of the engine from which the inputs of the prune rules are collected. */
 export interface Situation {
@@ -18,7 +17,6 @@ export interface Situation {
   readonly objects: Objects;
   readonly source?: RemovalSource | undefined;
   readonly inventory: Inventory;
-  readonly changes: Changes;
 }
 
 /** The inputs of the prune rules that `RemovalJudge` supplies. */
@@ -27,7 +25,8 @@ type GivenFacts = Required<Pick<PruneFacts, "obstacles" | "needs" | "needsUntil"
 
 /** Collects the inputs for one run of the prune rules. */
 export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
-  const { clock, objects, prune, source, inventory, changes } = situation;
+  const { clock, objects, prune, source, inventory } = situation;
+  const policies = objects.desired.policies ?? policiesFrom(objects.desired, prune);
   const uids = new Set<string>();
   for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
   return {
@@ -41,10 +40,10 @@ export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
     isUnlisted: (ref) => !isListed(prune, ref),
     legacyPrune: prune.ignoresLegacy === true ? "ignore" : prune.legacy,
     isListExplicit: prune.isListExplicit,
-    policies: cached(policiesOf(situation)),
+    policies: cached(policies),
     order: prune.order,
-    unappliedWith: unappliedWith(situation, given.isExecuting),
-    changeOf: (key) => changes.thatRemoved(key)[0],
+    pending:
+      source === undefined || policies.findingsOf !== undefined ? [] : [...policies.pending, ...failedIn(objects)],
     errorOf: (key) => {
       const failure = objects.get(key)?.failure;
       return failure?.isQuick === false ? failure.error.message : undefined;
@@ -75,14 +74,14 @@ export function leavingIn({ open }: Objects): readonly LiveRecord[] {
   return [...open].flatMap(({ desired, live }) => (desired === undefined && live ? [live] : []));
 }
 
-/**
- * The objects and packages that are not applied yet. Empty if the set has no manifest source, as for the objects that the
- * SR-IOV operator deploys. The desired objects of such a set are all computed at once.
- */
-export function unappliedIn(situation: Situation): readonly Unapplied[] {
-  const { objects, source, changes } = situation;
-  if (source === undefined) return [];
-  return unappliedOf(objects.open, { ...objects.desired, policies: policiesOf(situation) }, { changes, source });
+/** The manifests that cannot be applied. A set without a source has none, because all of its objects are computed at once. */
+function failedIn({ failed }: Objects): readonly PendingVersion[] {
+  return [...failed].flatMap(({ desired, live, failure }) => {
+    if (desired === undefined || failure === undefined || live?.applied === desired.digest) return [];
+    const { manifest, digest, ref } = desired;
+    const reason = `${describeRef(ref)} failed: ${failure.error.message}`;
+    return { addon: addonOf(manifest), digest, isNew: live === undefined, isDelayed: false, state: "failed", reason };
+  });
 }
 
 function exists(row: ObjectRow | undefined): boolean {
@@ -93,34 +92,12 @@ function isListed({ kinds }: PrunePolicy, ref: GroupKind): boolean {
   return kinds.some(({ kind, group }) => kind === ref.kind && group === ref.group);
 }
 
-function policiesOf({ objects, prune }: Situation): RemovalPolicies {
-  return objects.desired.policies ?? policiesFrom(objects.desired, prune);
-}
-
-/**
- * Implements `PruneFacts.unappliedWith`, with a cache for each add-on and change. For a plan, pending applies are assumed
- * to succeed.
- */
-function unappliedWith(situation: Situation, isExecuting: boolean): (object: Removed) => readonly Unapplied[] {
-  const all = unappliedIn(situation).filter(
-    ({ state, file }) => isExecuting || state === "failed" || file === undefined,
-  );
-  const known = new Map<string, readonly Unapplied[]>();
-  const growing = all.filter(({ isNew, mayDeclare }) => isNew && mayDeclare !== undefined);
-  return ({ live: { key, ref }, addon, entry }) => {
-    if (all.length === 0) return all;
-    const id = `${addon} ${entry.changes}`;
-    const found = known.get(id) ?? all.filter(sameChangeAs({ key, addon }, situation.changes));
-    known.set(id, found);
-    const naming = growing.filter((each) => each.addon !== addon && !found.includes(each) && each.mayDeclare?.(ref));
-    return naming.length === 0 ? found : [...found, ...naming];
-  };
-}
-
 /** Caches the policy of each add-on. */
-function cached(policies: RemovalPolicies): Pick<RemovalPolicies, "of"> {
+function cached(policies: RemovalPolicies): NonNullable<PruneFacts["policies"]> {
   const known = new Map<string | undefined, RemovalPolicy>();
   return {
+    originOf: (key) => policies.originOf?.(key),
+    findingsOf: (key) => policies.findingsOf?.(key) ?? [],
     of(addon) {
       const policy = known.get(addon) ?? policies.of(addon);
       known.set(addon, policy);

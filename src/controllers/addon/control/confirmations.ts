@@ -10,8 +10,6 @@ export interface ConfirmationsPorts {
   /** If the removal of all overrides is waiting for a user's confirmation, returns the digest that confirms it. */
   readonly heldOverrides?: () => string | undefined;
   readonly removeOverrides?: () => void;
-  /** Called when the deletion of a package's objects is confirmed. */
-  readonly onPackage?: (name: string) => void;
   /** The stored value of `Confirmations.spent`. */
   readonly spent?: number | undefined;
   readonly inventory: Pick<Inventory, "returns">;
@@ -98,9 +96,6 @@ export class Confirmations {
       onConfirmed(confirmation, fields.count);
     }
     if (ofOverrides.length > 0) this.#ports.removeOverrides?.();
-    const confirmed = new Set(uids);
-    for (const { live } of status.kept)
-      if (live.package !== undefined && confirmed.has(live.uid)) this.#ports.onPackage?.(live.package);
     engine.confirm(uids, reasonsShownBy(confirmation, status.kept));
   }
 }

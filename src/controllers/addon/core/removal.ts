@@ -1,8 +1,10 @@
 // The prune rules that depend on the life cycle. The rules about the cluster run after them: see `ClusterView.isHeld`.
+import { isEmptied } from "./lag.ts";
 import { fallbackOf } from "./rollback.ts";
 import { isFrozen, isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
 import { type AddonName, activeOf, entryAt, type Item, type ObjectKey } from "./state.ts";
-import { isApplied, isChanging, isKnown, isMentioned, isRejected, runsItsFiles, wantedOf } from "./wanted.ts";
+import { Survey } from "./survey.ts";
+import { isChanging, isRejected } from "./wanted.ts";
 
 /** Why a live object that no active version has is not deleted now. A confirmation overrides only `confirm` and `wait`. */
 export interface Verdict {
@@ -12,23 +14,27 @@ export interface Verdict {
   readonly rule: string;
   /** The add-on that causes it. */
   readonly addon?: AddonName | undefined;
+  /** The entry of `State.suspects` that causes it. */
+  readonly suspect?: string;
 }
 
-/** An object without a removal or an item is no longer in the inventory, or never was. */
+/** An object without an item is no longer in the inventory, or never was. */
 interface Removed {
   readonly key: ObjectKey;
   readonly item: Item | undefined;
   readonly owner: Named | undefined;
   /** The rollback of its owner deletes it, although that owner's files may declare it. */
   readonly isUndone: boolean;
-  /** The add-ons whose files have a say. */
-  readonly others: readonly Named[];
+  /** Whether an add-on's files have a say. */
+  readonly hasSay: (other: Named) => boolean;
 }
 
-type Rule = (situation: Situation, removed: Removed) => Verdict | undefined;
+type Rule = (situation: Situation, removed: Removed, survey: Survey) => Verdict | readonly Verdict[] | undefined;
 
 const FIRM: readonly Rule[] = [ifDeclared, ifPaused, ifOrphaned, ifEnsureExists, ifUnread, ifJustLeft];
 const CONFIRMABLE: readonly Rule[] = [
+  ifSuspected,
+  ifDoubted,
   ifUnknown,
   ifProtected,
   ifOmittedForApis,
@@ -37,14 +43,19 @@ const CONFIRMABLE: readonly Rule[] = [
   ifUnhealthy,
 ];
 
-/** The first rule that keeps an object. It costs one look-up for each add-on, and reads only the add-ons of its change. */
-export function verdictOn(situation: Situation, key: ObjectKey): Verdict | undefined {
-  const removed = removedOf(situation, key);
-  for (const rule of isConfirmed(situation, key) ? FIRM : [...FIRM, ...CONFIRMABLE]) {
-    const verdict = rule(situation, removed);
-    if (verdict !== undefined) return verdict;
-  }
-  return undefined;
+/** The first rule that keeps an object, and that no confirmation has overridden. */
+export function verdictOn(situation: Situation, key: ObjectKey, survey = new Survey(situation)): Verdict | undefined {
+  return verdictsOf(survey, key, isConfirmed(situation, key) ? FIRM : [...FIRM, ...CONFIRMABLE])[0];
+}
+
+/** Every rule that keeps an object, whether or not a user has confirmed its deletion. */
+export function verdictsOn(survey: Survey, key: ObjectKey): readonly Verdict[] {
+  return verdictsOf(survey, key, [...FIRM, ...CONFIRMABLE]);
+}
+
+function verdictsOf(survey: Survey, key: ObjectKey, rules: readonly Rule[]): readonly Verdict[] {
+  const removed = removedOf(survey.situation, key);
+  return rules.flatMap((rule) => rule(survey.situation, removed, survey) ?? []);
 }
 
 /** Names one removal of one object. Revisions start again after lost state, but generations do not. */
@@ -61,12 +72,11 @@ export function isConfirmed(situation: Situation, key: ObjectKey): boolean {
 function removedOf(situation: Situation, key: ObjectKey): Removed {
   const item = situation.state.inventory.get(key);
   const owner = named(situation.state, item?.addon);
-  const all = [...situation.state.addons].map(([name, addon]) => ({ name, addon }));
   if (item === undefined || owner === undefined || !isUndone(situation, owner, item))
-    return { key, item, owner, isUndone: false, others: all };
+    return { key, item, owner, isUndone: false, hasSay: () => true };
   const isRolledBackToo = (name: AddonName): boolean =>
     followsSetPin(situation, owner.name) ? pinOf(situation, name) !== undefined : name === owner.name;
-  return { key, item, owner, isUndone: true, others: all.filter(({ name }) => !isRolledBackToo(name)) };
+  return { key, item, owner, isUndone: true, hasSay: ({ name }) => !isRolledBackToo(name) };
 }
 
 /** A rollback deletes what was created after its target. Only a rollback of the set also deletes what has moved in. */
@@ -94,23 +104,9 @@ function rolledBackTo(situation: Situation, owner: Named): number | undefined {
   return isRejected(situation, owner) ? addon.history.at(-1)?.restores : undefined;
 }
 
-function ifDeclared(situation: Situation, { key, others }: Removed): Verdict | undefined {
-  const declarer = others.find((other) => isInFiles(situation, other, key))?.name ?? holderOf(situation, key);
-  return declarer === undefined ? undefined : { effect: "keep", rule: "delayed", addon: declarer };
-}
-
-function isInFiles(situation: Situation, subject: Named, key: ObjectKey): boolean {
-  return wantedOf(situation, subject)?.manifests.members.has(key) === true;
-}
-
-/** The add-on whose pinned version has the object, or whose active version shares it. */
-function holderOf(situation: Situation, key: ObjectKey): AddonName | undefined {
-  for (const [name, addon] of situation.state.addons) {
-    const pin = pinOf(situation, name);
-    const pinned = pin === undefined ? undefined : entryAt(addon, pin)?.version;
-    if ((pinned ?? activeOf(addon)).manifests.members.has(key)) return name;
-  }
-  return undefined;
+function ifDeclared(_: Situation, { key, hasSay }: Removed, survey: Survey): Verdict | undefined {
+  const declarer = survey.declarersOf(key).find(hasSay) ?? survey.holdersOf(key)[0];
+  return declarer && { effect: "keep", rule: "delayed", addon: declarer.name };
 }
 
 function ifPaused(situation: Situation, { key, item, owner }: Removed): Verdict | undefined {
@@ -120,7 +116,7 @@ function ifPaused(situation: Situation, { key, item, owner }: Removed): Verdict 
 }
 
 function ifOrphaned(_: Situation, { item }: Removed): Verdict | undefined {
-  return item?.removal?.cause === "unmanaged" ? { effect: "orphan", rule: "unmanaged" } : undefined;
+  return item?.removal?.cause === "unmanaged" ? { effect: "orphan", rule: "unmanaged", addon: item.addon } : undefined;
 }
 
 function ifEnsureExists(_: Situation, { item }: Removed): Verdict | undefined {
@@ -128,13 +124,27 @@ function ifEnsureExists(_: Situation, { item }: Removed): Verdict | undefined {
 }
 
 /** Any add-on that is unread or unrendered may declare an object that is in no inventory. */
-function ifUnread(situation: Situation, { item, others }: Removed): Verdict | undefined {
-  const unread = item === undefined ? others.find((other) => !isKnown(situation, other)) : undefined;
-  return unread && { effect: "keep", rule: "package-not-rendered", addon: unread.name };
+function ifUnread(_: Situation, { item }: Removed, survey: Survey): readonly Verdict[] {
+  const unread = item === undefined ? survey.unknown : [];
+  return unread.map(({ name }) => ({ effect: "keep", rule: "package-not-rendered", addon: name }));
 }
 
 function ifJustLeft(situation: Situation): Verdict | undefined {
   return isChanging(situation) ? { effect: "delay", rule: "just-left" } : undefined;
+}
+
+/** The object may have moved into a file that is empty or unreadable, unless that problem is older than the removal. */
+function ifSuspected({ state }: Situation, { item, isUndone }: Removed): Verdict | undefined {
+  const removedIn = item?.removal?.generation ?? 0;
+  const [suspect] = Object.entries(state.suspects ?? {}).find(([, since]) => since >= removedIn) ?? [];
+  return suspect === undefined || isUndone ? undefined : { effect: "wait", rule: "doubtful-source", suspect };
+}
+
+/** Files that follow an empty source, or another one, may be the wrong ones. A rollback does not depend on them. */
+function ifDoubted(situation: Situation, { item, isUndone }: Removed): Verdict | undefined {
+  const { doubt } = situation.state;
+  const isDoubted = isEmptied(situation) || (item?.removal?.generation ?? Infinity) <= (doubt?.generation ?? -1);
+  return isDoubted && !isUndone ? { effect: "confirm", rule: "doubtful-source" } : undefined;
 }
 
 function ifUnknown(_: Situation, { item }: Removed): Verdict | undefined {
@@ -146,7 +156,7 @@ function ifProtected(_: Situation, { item }: Removed): Verdict | undefined {
 }
 
 function ifOmittedForApis(_: Situation, { item }: Removed): Verdict | undefined {
-  return item?.removal?.cause === "apis" ? { effect: "confirm", rule: "package-hold" } : undefined;
+  return item?.removal?.cause === "apis" ? { effect: "confirm", rule: "package-hold", addon: item.addon } : undefined;
 }
 
 function ifRollbackData(_: Situation, { item, isUndone }: Removed): Verdict | undefined {
@@ -155,41 +165,21 @@ function ifRollbackData(_: Situation, { item, isUndone }: Removed): Verdict | un
   return isUndone && isData ? { effect: "confirm", rule: "rollback-data" } : undefined;
 }
 
-function ifChangeIncomplete(situation: Situation, removed: Removed): Verdict | undefined {
-  const { owner, others } = removed;
-  if (owner !== undefined && !isOwnerApplied(situation, owner))
-    return { effect: "wait", rule: "change-incomplete", addon: owner.name };
-  const awaited = others.find((other) => isInvolved(other, removed) && !hasFinished(situation, other, removed));
-  if (awaited === undefined) return undefined;
-  return {
-    effect: "wait",
-    rule: isKnown(situation, awaited) ? "change-incomplete" : "package-not-rendered",
-    addon: awaited.name,
-  };
-}
-
-function isOwnerApplied(situation: Situation, { addon }: Named): boolean {
-  return isApplied(situation, addon);
-}
-
-/** An older failure elsewhere delays nothing. */
-function isInvolved(other: Named, { key, item }: Removed): boolean {
-  return other.name === item?.addon || isEditedSince(other, item) || mentions(other, key);
-}
-
-function isEditedSince({ addon }: Named, item: Item | undefined): boolean {
-  return addon.lastEdit >= (item?.removal?.generation ?? 0);
-}
-
-function mentions({ addon }: Named, key: ObjectKey): boolean {
-  return isMentioned(addon, key);
-}
-
-/** A pinned add-on will not run its files, and a rollback does not wait for upgrades. Both only need to know what is declared. */
-function hasFinished(situation: Situation, other: Named, { isUndone }: Removed): boolean {
-  return isUndone || pinOf(situation, other.name) !== undefined
-    ? isKnown(situation, other)
-    : runsItsFiles(situation, other);
+/** One verdict for each add-on that the object waits for. An older failure elsewhere delays nothing. */
+function ifChangeIncomplete(situation: Situation, removed: Removed, survey: Survey): readonly Verdict[] {
+  const { key, item, owner, hasSay } = removed;
+  const edited = survey.unfinishedSince(item?.removal?.generation ?? 0);
+  const involved = [...(owner === undefined ? [] : [owner]), ...edited, ...survey.mentionersOf(key)];
+  // A pinned add-on will not run its files, and a rollback does not wait for upgrades. Both only need to know what is declared.
+  const hasFinished = (other: Named): boolean =>
+    removed.isUndone || pinOf(situation, other.name) !== undefined ? survey.isKnown(other) : survey.hasRunFiles(other);
+  const awaited = involved.filter((other) => hasSay(other) && !hasFinished(other));
+  const rules = new Map(
+    awaited.map((other) => [other.name, survey.isKnown(other) ? "change-incomplete" : "package-not-rendered"]),
+  );
+  if (owner !== undefined && !rules.has(owner.name) && !survey.wasApplied(owner))
+    rules.set(owner.name, "change-incomplete");
+  return [...rules].map(([addon, rule]) => ({ effect: "wait", rule, addon }));
 }
 
 /** An automatic rollback must find the objects of the version to which it returns. */

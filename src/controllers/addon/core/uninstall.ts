@@ -3,8 +3,17 @@ import type { Draft } from "./draft.ts";
 import { nextHook, skipHooks } from "./hooks.ts";
 import { isConfirmed, type Verdict, verdictOn } from "./removal.ts";
 import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
-import type { Hook } from "./state.ts";
-import { activeOf, isInstalled, NO_VERSION, type ObjectKey, type Render, renderOf } from "./state.ts";
+import {
+  type AddonName,
+  activeOf,
+  type Hook,
+  isInstalled,
+  NO_VERSION,
+  type ObjectKey,
+  type Render,
+  renderOf,
+} from "./state.ts";
+import { Survey } from "./survey.ts";
 import { isMentioned } from "./wanted.ts";
 
 /** A package that was removed from the source, with its last render. */
@@ -50,6 +59,13 @@ function hasSuccessor({ state }: Situation, { name, workloads }: Removal): boole
   return workloads.length > 0 && workloads.every(isTaken);
 }
 
+/** The render whose delete hooks have to run before any object of a removed package is deleted. */
+export function awaitedDeleteHooks(situation: Situation, name: AddonName): Render | undefined {
+  const removal = removalOf(situation, named(situation.state, name));
+  const isAwaited = removal !== undefined && removal.addon.isUninstalled !== true;
+  return isAwaited && runsDeleteHooks(situation, removal) ? removal.render : undefined;
+}
+
 /** Why an object waits for the uninstall of its package to begin. */
 export function uninstallVerdict(situation: Situation, key: ObjectKey): Verdict | undefined {
   const removal = removalOf(situation, named(situation.state, situation.state.inventory.get(key)?.addon));
@@ -69,24 +85,24 @@ function needsConfirmation(situation: Situation, removal: Removal, key: ObjectKe
   return runsDeleteHooks(situation, removal) && !isConfirmed(situation, key);
 }
 
-function deletable(draft: Draft, { name }: Named): readonly ObjectKey[] {
+function isDue(draft: Draft, { name }: Removal): boolean {
   const { situation } = draft;
-  const keys = draft.itemsOf(name).map(([key]) => key);
-  return keys.filter(
-    (key) => exists(situation, key) && verdictOn(situation, key) === undefined && !situation.cluster.isHeld(key),
+  const keys = draft.itemsOf(name).flatMap(([key]) => (exists(situation, key) ? key : []));
+  const due = keys.filter(
+    (key) => uninstallVerdict(situation, key)?.effect === "delay" && !situation.cluster.isHeld(key),
   );
-}
-
-function isDue(draft: Draft, removal: Removal): boolean {
-  return deletable(draft, removal).some((key) => uninstallVerdict(draft.situation, key)?.effect === "delay");
+  const survey = due.length === 0 ? undefined : new Survey(situation);
+  return due.some((key) => verdictOn(situation, key, survey) === undefined);
 }
 
 /** The delete hook that has to run now. */
 export function deleteHookOf(draft: Draft, subject: Named): Hook | undefined {
   const removal = removalOf(draft.situation, subject);
   if (removal === undefined || draft.situation.cluster.jobs.get(subject.name) !== undefined) return undefined;
-  if (subject.addon.isUninstalled === true)
-    return isDeleting(draft, removal) ? undefined : nextHook(removal.render, "post-delete");
+  if (subject.addon.isUninstalled === true) {
+    const hook = nextHook(removal.render, "post-delete");
+    return hook === undefined || isDeleting(draft, removal) ? undefined : hook;
+  }
   return runsDeleteHooks(draft.situation, removal) && isDue(draft, removal)
     ? nextHook(removal.render, "pre-delete")
     : undefined;
