@@ -17,19 +17,15 @@ const shared = { ...mistyped, keeper: { manager: "flux", isOtherSet: false } };
 /** A leader that starts from `state` and finds these removed objects. */
 function leader(
   records: readonly LiveRecord[],
-  given: { state?: object; limit?: number; policy?: RemovalPolicy; arriving?: string } = {},
+  given: { state?: object; limit?: number; policy?: RemovalPolicy } = {},
 ) {
   const clock = new ManualClock();
   const objects = new Objects({ queue: { add: () => {} }, onStatus: () => {}, jobs: new FinishedJobs(clock) });
   const limit = { kind: "count", count: given.limit ?? 250 } as const;
   const prune = { kinds: KINDS, allKinds: false, isOff: false, legacy: "hold", limit, settleMs: 0 } as const;
   const ports = { clock, prune, objects, requests: { obstacleTo: async () => undefined }, isExecuting: () => true };
-  const source = given.arriving === undefined ? undefined : { ...CHANGING, scanNow: async () => {} };
-  const pending = source
-    ? [{ addon: given.arriving!, digest: "", isNew: true, isDelayed: false, state: "soon", reason: "" } as const]
-    : [];
-  const judge = new RemovalJudge({ ...ports, source }, given.state as EngineState | undefined);
-  const set = desiredSet([desired({ name: "other" })], { policies: { pending, of: () => given.policy ?? {} } });
+  const judge = new RemovalJudge(ports, given.state as EngineState | undefined);
+  const set = desiredSet([desired({ name: "other" })], { policies: { pending: [], of: () => given.policy ?? {} } });
   judge.take(set);
   objects.take(set, []);
   for (const each of records) objects.put(each, { source: "w" });
@@ -85,37 +81,21 @@ describe("a confirmation", () => {
     expect(leader([other], { state: first.state() }).outcomes()).toEqual(["kept-by-another"]);
   });
 
-  it("is still needed after the previous release has led, which stores only uids", () => {
-    const [a, b] = [live({ name: "a" }), live({ name: "b" })];
-    const first = leader([a, b], { limit: 1 });
-    first.judge.confirm([a.uid]);
-    const state = { ...first.state(), missing: { broken: [], wasEmpty: false, missing: [] } };
+  it("is still needed for an object that an earlier release stored only by its uid", () => {
+    const b = live({ name: "b" });
+    const state = { ...leader([]).state(), passedOver: [b.uid] };
 
-    expect(state).toMatchObject({ passedOver: [b.uid] });
-    expect(leader([b], { limit: 1, state }).outcomes()).toEqual(["not-confirmed"]);
-    expect(leader([b], { limit: 1, state }).state()).toMatchObject({ passedOver: [b.uid] });
+    expect(leader([b], { state: leader([b], { state }).state() }).outcomes()).toEqual(["not-confirmed"]);
   });
 
-  describe("while the object's package is copied back", () => {
-    const [a, b] = [live({ name: "a" }), live({ name: "b" }, { package: "db" })];
-    const held = () => leader([a, b], { limit: 1 }).state();
+  it("ends when its object is desired again", () => {
+    const { judge, declare, outcomes } = leader([mistyped]);
+    judge.confirm([mistyped.uid]);
 
-    it("is stored for the previous release", () => {
-      expect(leader([b], { state: held(), arriving: "db" }).state()).toMatchObject({ passedOver: [b.uid] });
-    });
+    declare(mistyped.ref.name);
+    declare();
 
-    it.each([
-      ["ends with the return if its reason ends only now", held, undefined],
-      ["stays if its reason had ended under the last leader", () => leader([b], { state: held() }).state(), [b.uid]],
-    ])("%s", (_, stored, expected) => {
-      const next = leader([b], { state: stored(), arriving: "db" });
-      next.state();
-
-      next.declare("b");
-      next.declare();
-
-      expect((next.state() as EngineState).passedOver).toEqual(expected);
-    });
+    expect(outcomes()).toEqual(["mistyped-protection"]);
   });
 
   it("of an earlier release covers every finding", () => {

@@ -1,7 +1,5 @@
 // What applies to all objects that one add-on no longer declares.
 import type { RemovalHold, RemovalPolicy } from "../../../engine/index.ts";
-import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
-import type { ObjectRef } from "../../../object/index.ts";
 import {
   activeOf,
   awaitedDeleteHooks,
@@ -14,7 +12,8 @@ import {
   renderOf,
   UNMANAGED,
 } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
+import { hookNames, isUpgradeHook } from "../install/hooks.ts";
+import { cachedRender } from "../install/stored-render.ts";
 import type { RemovalsPorts } from "./ports.ts";
 
 const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
@@ -36,7 +35,7 @@ export function policyOf(ports: RemovalsPorts, name: string | undefined): Remova
     orphan: active.id === UNMANAGED.id ? `package ${name} is Unmanaged` : undefined,
     keep: situation.requests.invalid.has(subject.name) ? "its entry in the control ConfigMap is invalid" : undefined,
     passwords: { has: (key) => packages().passwordsOf(subject.name)?.has(key) === true },
-    isHook: (ref) => isUpgradeHook(hooksOf(view, renderOf(addon, active.render)), ref),
+    isHook: (ref) => isUpgradeHook(cachedRender(renderOf(addon, active.render), view.bodies), ref),
     needsConfirmation: addon.settings.confirmsRemoval === true && (isLeaving || !isInstalled(active)),
     hold: holdOf(ports, subject, isLeaving),
   };
@@ -50,9 +49,7 @@ function holdOf(
   const active = renderOf(addon, activeOf(addon).render);
   const render = isLeaving && !addon.settings.skipsHooks ? active : awaitedDeleteHooks(view.situation, name);
   if (render === undefined || DELETE_EVENTS.every((event) => render.hooks[event] === 0)) return forApis(name, active);
-  const hooks = DELETE_EVENTS.flatMap((event) =>
-    hooksOf(view, render).flatMap((hook) => (hook.hooks?.includes(event) ? `${event} ${hook.kind} ${hook.name}` : [])),
-  );
+  const hooks = hookNames(cachedRender(render, view.bodies), DELETE_EVENTS);
   const { attempt } = addon;
   const failure = packages().errorOf(name) ?? (attempt?.phase === "pre-delete" ? attempt.failure?.message : undefined);
   return {
@@ -66,20 +63,15 @@ function holdOf(
 
 /** A chart may omit an object only because it could not see an API. */
 function forApis(name: string, render: Render | undefined): RemovalHold | undefined {
+  if (render?.details?.holdsRemovals === true)
+    return {
+      reason: `package ${name} omits it since the cluster's version or APIs changed`,
+      until: `${name} is upgraded`,
+    };
   const [group] = render?.details?.capabilities?.unavailable ?? [];
   if (group === undefined) return undefined;
   return {
     reason: `package ${name} was rendered while the API group ${group} was unavailable`,
     until: `${name} is rendered with all APIs`,
   };
-}
-
-function hooksOf(view: SetView, render: Render | undefined): readonly ManifestObject[] {
-  return render?.hookManifests?.flatMap((member) => view.bodies.get(member) ?? []) ?? [];
-}
-
-function isUpgradeHook(hooks: readonly ManifestObject[], { kind, namespace, name }: ObjectRef): boolean {
-  const isSame = (hook: ManifestObject): boolean =>
-    hook.kind === kind && hook.name === name && [namespaceOf(hook) ?? namespace, ""].includes(namespace);
-  return hooks.some((hook) => isSame(hook) && hook.hooks?.some((event) => event.endsWith("-upgrade")));
 }
