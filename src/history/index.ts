@@ -1,37 +1,18 @@
 /**
  * # history: revisions and the audit journal
  *
- * - Revisions (`revision-store.ts`): a snapshot of each desired state that was applied, stored in the cluster as Secrets.
- *   Each revision has an index of its objects. The manifests are in separate Secrets ("packs"), which revisions share.
- *   `revision-diff.ts` compares two revisions.
+ * - Revisions (`revision.ts`): the form in which a version of the whole set is shown. `revision-diff.ts` compares two.
+ * - Secrets (`secret-store.ts`): compressed, immutable packs, in which the set's state and its manifests are stored.
  * - Journal (`journal.ts`): one JSON line for each successful or rejected write, on the writer's local disk. Each line
  *   contains the hash of the previous line. `journal-reader.ts` searches, follows and verifies the journal.
  *
  * Invariants:
- * - A stored revision is immutable, and its number is never reused.
- * - An unchanged manifest is not stored again.
  * - A journal failure never blocks anything. Lost lines are recorded as a gap.
  * - This module returns Secret values only in manifests that are to be applied. They are masked in all output for users.
  *
  * This module does not decide when a revision is stored or how it is used. It does not depend on the engine: callers
  * build the journal entries.
  */
-export {
-  type AddonChange,
-  type AddonChanges,
-  addonsInRevisions,
-  changesByAddon,
-  compareVersions,
-  describeChange,
-  fillsHistory,
-  isNewVersion,
-  isPackageNamespace,
-  type Members,
-  type RevisionChanges,
-  revisionsOfVersions,
-  sourceName,
-  whyIncomplete,
-} from "./addon-changes.ts";
 export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";
 export { importRevisions } from "./import-revisions.ts";
 export { Journal, type JournalOptions, type JournalState } from "./journal.ts";
@@ -45,7 +26,6 @@ export {
   searchJournal,
   verifyJournal,
 } from "./journal-reader.ts";
-export { addedByOthers, isFromOtherAddon, readMembers } from "./object-origins.ts";
 export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
 export { OverrideStore, type StoredOverrides } from "./override-store.ts";
 export { packLines } from "./pack.ts";
@@ -61,27 +41,18 @@ export type {
   Render,
   RenderDetails,
 } from "./package-record.ts";
-export {
-  addonsOf,
-  byContribution,
-  type Contribution,
-  fileAfterRename,
-  isEdited,
-  plainPlacement,
-  renamedAddons,
-} from "./renamed-addons.ts";
 export { renderId } from "./render-head.ts";
 export { RenderStore } from "./render-store.ts";
 export type { RevisionSource } from "./revision.ts";
 export {
   compareSets,
   layoutDigest,
+  manifestOfBody,
   type Revision,
   type RevisionCounts,
   type RevisionMode,
-  type RevisionObject,
-  manifestOfBody,
   type RevisionNote,
+  type RevisionObject,
   type RevisionSummary,
   type SetDifference,
   type SetMember,
@@ -94,5 +65,3 @@ export { failuresName, overridesName, renderName, SECRETS } from "./revision-sec
 export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
 export { SecretStore } from "./secret-store.ts";
 export { unservedKinds } from "./served.ts";
-export { FIRST_REVISION, listedRevisions, oldestListed } from "./set-history.ts";
-export { lastAppliedRender, pendingAddons, type StuckObjects, waitingAddons } from "./unapplied-addons.ts";

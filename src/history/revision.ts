@@ -118,8 +118,28 @@ export interface RevisionSummary extends RevisionCounts {
   readonly journal?: { readonly sequence: number; readonly hash: string };
 }
 
-/** What the state stores about a revision. The rest of its summary follows from the add-ons' versions. */
-export type RevisionNote = Pick<RevisionSummary, "time" | "cause" | "instance"> & Partial<RevisionSummary>;
+/**
+ * What the state stores about a revision. The rest of its summary follows from the add-ons' versions. The note of a revision
+ * that an earlier release has stored is its whole summary.
+ */
+export interface RevisionNote extends Partial<RevisionSummary> {
+  readonly time: string;
+  readonly cause: string;
+  readonly instance: string;
+  /** The digest of the accepted source. */
+  readonly sourceDigest?: Digest;
+  /** A rollback or a resume has made it, so no later revision continues it. */
+  readonly isRequested?: true;
+  /** How many objects of each add-on could not be applied. */
+  readonly failures?: Readonly<Record<string, number>>;
+  /** The upgrades that were given up while it was the newest revision. `message` is the error of a pre hook. */
+  readonly attempts?: readonly {
+    readonly addon: string;
+    readonly at: number;
+    readonly version?: string;
+    readonly message?: string;
+  }[];
+}
 
 /** A revision with its objects. */
 export interface Revision extends RevisionSummary {

@@ -38,13 +38,11 @@ export { type AuditQuery, audit, followAudit, verifyAudit } from "./history/audi
 export type { DiffQuery } from "./history/diff.ts";
 export { diffRevisions, readRevisionDiff } from "./history/diff.ts";
 export { fsck } from "./history/fsck.ts";
-export { history, readHistory } from "./history/history.ts";
+export { findRejectedRevisions, history, readHistory } from "./history/history.ts";
 export type { HistoryPorts } from "./history/history-ports.ts";
-export { findPreviousRevision, previousRevision } from "./history/previous-revision.ts";
-export { findRejectedRevisions } from "./history/rejected-revisions.ts";
 export type * from "./history/reports.ts";
 export type { RollbackTarget } from "./history/rollback.ts";
-export { requestRollback, rollback } from "./history/rollback.ts";
+export { findPreviousRevision, previousRevision, requestRollback, rollback } from "./history/rollback.ts";
 export { showRevision } from "./history/show.ts";
 export { type ImportedRelease, type ImportReport, importReleases } from "./import/import.ts";
 export { importSecrets } from "./import/secrets.ts";

@@ -9,12 +9,12 @@ import {
   writePause,
 } from "../../controllers/addon/index.ts";
 import { assertNever, KeelsonError } from "../../errors/index.ts";
-import { type Journal, RevisionStore, unservedKinds } from "../../history/index.ts";
+import type { Journal } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { parseRefKey } from "../../object/index.ts";
 import type { RollbackTarget } from "../../operations/index.ts";
-import { requestResume, requestRetry, requestRollback, revisionOfAddon } from "../../operations/index.ts";
+import { requestResume, requestRetry, requestRollback } from "../../operations/index.ts";
 import type { ActionRequest, ActionResult } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { Actor, DashboardActions, Preview } from "../api/ports.ts";
@@ -134,21 +134,11 @@ export class DashboardControls implements DashboardActions {
   }
 
   async #previewRollback(view: AddonView, { revision, addon }: RollbackTarget, signal: AbortSignal): Promise<Preview> {
-    const { client, history } = this.#ports;
+    const { history } = this.#ports;
     const { revision: newest } = view;
     if (newest === undefined) return refusal("No revision is known yet.");
     if (newest === revision) return refusal("This revision is already active.");
-    const { set, revisionNamespace: namespace } = history.ports(signal);
-    const { contents } = revisionOfAddon(
-      await new RevisionStore({ client, set, namespace }).load(revision, signal),
-      addon,
-    );
-    const unserved = await unservedKinds(contents, client.discovery, signal);
-    return previewRollback(
-      await history.diff({ from: newest, to: revision, addon, isRollback: true }, signal),
-      unserved,
-      addon,
-    );
+    return previewRollback(await history.diff({ from: newest, to: revision, addon, isRollback: true }, signal), addon);
   }
 
   /**

@@ -19,7 +19,7 @@ const diff: RevisionDiff = {
 
 describe("previewRollback", () => {
   it("lists each object, and warns of what is deleted along with one", () => {
-    const preview = previewRollback(diff, []);
+    const preview = previewRollback(diff);
 
     expect(preview.summary).toContain("revision 7 (5 objects differ)");
     expect(preview.steps.map(({ action, object }) => [action, object.name])).toEqual([
@@ -31,10 +31,6 @@ describe("previewRollback", () => {
     expect(preview.more).toBe(2);
     expect(preview.warnings.join(" ")).toContain("Deleting a Namespace deletes everything");
     expect(preview.refused).toBeUndefined();
-  });
-
-  it("is rejected if the old revision cannot be applied", () => {
-    expect(previewRollback(diff, ["widgets.example.com/v1 Widget"]).refused).toContain("does not serve widgets");
   });
 });
 
@@ -83,15 +79,13 @@ it("shows all that a long prune deletes: the CRD first, and the rest by name or 
 });
 
 it("warns of the hooks that a rollback skips", () => {
-  const { warnings } = previewRollback({ ...diff, skippedHooks: ["pre-rollback Job undo of db"] }, []);
+  const { warnings } = previewRollback({ ...diff, skippedHooks: ["pre-rollback Job undo of db"] });
 
   expect(warnings).toContain("These hooks do not run: pre-rollback Job undo of db.");
 });
 
 it("passes on the warnings of the comparison", () => {
-  expect(previewRollback({ ...diff, warnings: ["A chart is upgraded."] }, []).warnings).toContain(
-    "A chart is upgraded.",
-  );
+  expect(previewRollback({ ...diff, warnings: ["A chart is upgraded."] }).warnings).toContain("A chart is upgraded.");
 });
 
 it("shows every deletion of a long rollback, and counts the changes that it leaves out", () => {
@@ -100,7 +94,7 @@ it("shows every deletion of a long rollback, and counts the changes that it leav
     { object: nameOf(CRD), change: "removed" as const, changes: [] },
   ];
 
-  const { steps, more } = previewRollback({ from: 2, to: 1, objects, more: 5 }, []);
+  const { steps, more } = previewRollback({ from: 2, to: 1, objects, more: 5 });
 
   expect(steps[0]).toMatchObject({ action: "delete", object: nameOf(CRD) });
   expect(steps.length + more).toBe(606);

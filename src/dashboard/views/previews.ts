@@ -82,7 +82,7 @@ export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: strin
 }
 
 /** Previews a rollback: the differences between the target revision and the newest one. Pure. */
-export function previewRollback(diff: RevisionDiff, unserved: readonly string[], addon = "The set"): Preview {
+export function previewRollback(diff: RevisionDiff, addon = "The set"): Preview {
   const { to, objects, more, keptCrds, skippedHooks } = diff;
   const steps = objects.map(({ object, change, changes }): PlannedStep => {
     const reason = change === "removed" ? `not in revision ${to}` : `as in revision ${to}`;
@@ -94,10 +94,7 @@ export function previewRollback(diff: RevisionDiff, unserved: readonly string[],
   if (keptCrds !== undefined) warnings.push(`These CRDs keep their newest version: ${keptCrds.join(", ")}.`);
   if (skippedHooks !== undefined) warnings.push(`These hooks do not run: ${skippedHooks.join(", ")}.`);
   const shown = previewOf(summary, steps, warnings);
-  const preview = { ...shown, more: shown.more + more };
-  if (unserved.length === 0) return preview;
-  const kinds = unserved.join(", ");
-  return { ...preview, refused: `The API server does not serve ${kinds}, so the revision cannot be applied.` };
+  return { ...shown, more: shown.more + more };
 }
 
 /**

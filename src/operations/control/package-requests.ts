@@ -1,17 +1,11 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import {
-  findReleases,
-  NO_RELEASE,
-  namesOf,
-  packageFoldersOf,
-  readOwn,
-  writePackageRequest,
-} from "../../controllers/addon/index.ts";
+import { findReleases, NO_RELEASE, namesOf, writePackageRequest } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { commandSource, type OperationIo, requesterOf, withClient } from "../../setup/index.ts";
 import { findPackages } from "../../source/index.ts";
+import { type HistoryPorts, historyPorts, readSetIfReadable } from "../history/history-ports.ts";
 import { findStatus } from "../status/stored-status.ts";
 
 /**
@@ -28,12 +22,24 @@ export interface PackageRequestReport {
 export function refresh(settings: Settings, name: string, io: OperationIo): Promise<PackageRequestReport> {
   const names = namesOf(settings.set);
   return withClient(settings, io, async (client) => {
-    const known = [...packageFoldersOf(await readOwn(client, names.statusConfigMap, io.signal)).keys()];
+    const known = await installedPackages(historyPorts(settings, client, io));
     if (!known.includes(name))
       throw notFound(`no package ${name} is installed; installed packages: ${known.join(", ") || "none"}`);
     await writePackageRequest(client, names, { ...(await statement(client, io)), request: "refresh", addon: name });
     return { package: name };
   });
+}
+
+/** The packages that have a render. A user who may not read the state gets those in the status. */
+async function installedPackages(ports: HistoryPorts): Promise<readonly string[]> {
+  const set = await readSetIfReadable(ports);
+  if (set === undefined)
+    return (
+      (await findStatus(ports)).report?.addons?.flatMap(({ name, kind }) => (kind === "package" ? name : [])) ?? []
+    );
+  return [...set.state.addons].flatMap(([name, { renders, isUninstalled }]) =>
+    renders.length > 0 && !isUninstalled ? name : [],
+  );
 }
 
 /**

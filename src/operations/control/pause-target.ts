@@ -1,14 +1,12 @@
-import { addonTarget, identityOfTarget, type Pause, type PauseTarget } from "../../controllers/addon/index.ts";
+import type { PauseTarget, State } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { ifUnreadable, parseObjectPattern, type Revision } from "../../history/index.ts";
+import { parseObjectPattern } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
-import { addonOf } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
-import { readLineage } from "../history/addon-lineage.ts";
-import { type HistoryPorts, storeOf } from "../history/history-ports.ts";
+import { type HistoryPorts, readSetIfReadable } from "../history/history-ports.ts";
 import { servedKind } from "../served-kind.ts";
-import { addonsOfRevision, findAddon, requireAddon } from "../status/addon-name.ts";
-import { addonsIn, listedName } from "../status/addon-status.ts";
+import { findAddon, requireAddon } from "../status/addon-name.ts";
+import { addonsIn } from "../status/addon-status.ts";
 import { findStatus } from "../status/stored-status.ts";
 
 const MANIFEST_NAME = /\.(?:ya?ml|json)$/i;
@@ -39,14 +37,17 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
 
-/** The full name of an add-on that is in the status or the newest revision. Rejects with `NotFound` if neither has it. */
+/** The full name of an add-on that is in the status or the state. Rejects with `NotFound` if neither has it. */
 export async function knownAddon(ports: HistoryPorts, text: string): Promise<string> {
   const { report } = await findStatus(ports);
   const names = report === undefined ? [] : addonsIn(report);
-  return (
-    findAddon(listedName(report, text), names) ??
-    requireAddon(text, [...names, ...addonsOfRevision({ contents: await declaredIn(ports) })], "the set")
+  const found = findAddon(text, names);
+  if (found !== undefined) return found;
+  const stored = [...((await readSetIfReadable(ports))?.state.addons ?? [])];
+  const others = stored.flatMap(([name, { source, history }]) =>
+    source === undefined && history.length === 0 ? [] : name,
   );
+  return requireAddon(text, [...names, ...others], "the set");
 }
 
 /** Makes a path relative to the add-on directory that the daemon reports in its status. */
@@ -56,12 +57,12 @@ export async function fileOf(ports: HistoryPorts, path: string): Promise<string>
 
 async function knownFile(ports: HistoryPorts, path: string): Promise<string> {
   const { report: status } = await findStatus(ports);
-  const file = listedName(status, relativeTo(status?.path, path));
+  const file = relativeTo(status?.path, path);
   const { files, leftOut } = status ?? {};
   // Accept the file if the status is truncated, because the file may be among the omitted entries.
   if (files === undefined || leftOut?.files !== undefined || files.some((each) => each.file === file)) return file;
-  // The status may lag behind the directory, so check the newest revision too.
-  if ((await declaredIn(ports)).some(({ manifest }) => manifest.origin.file === file)) return file;
+  // The status may lag behind the directory, so check the state too.
+  if ([...(await declaredIn(ports)).values()].some(({ member }) => member?.file === file)) return file;
   const message = `${file}: the daemon's directory ${status?.path} has no such file with objects; nothing was paused`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
 }
@@ -76,7 +77,7 @@ function relativeTo(directory: string | undefined, path: string): string {
 }
 
 /**
- * Whether the object is in the cluster or in the newest revision. A user may pause a missing object to keep Keelson from
+ * Whether the object is in the cluster or in the state. A user may pause a missing object to keep Keelson from
  * recreating it.
  */
 async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRef): Promise<boolean> {
@@ -89,39 +90,15 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
     if (isKeelsonError(error, "Forbidden")) return true;
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
   }
-  return (await declaredIn(ports)).some((each) => refKey(each.ref) === refKey(ref));
+  return (await declaredIn(ports)).has(refKey(ref));
 }
 
-/**
- * Reads what identifies a paused add-on or file from the newest revision. If the add-on was renamed and then rolled
- * back, the revision may use its former name, so that name is tried too.
- */
-export async function readIdentity(
-  ports: HistoryPorts,
-  target: PauseTarget,
-): Promise<Pick<Pause, "objects" | "others">> {
-  if (target.kind === "object") return {};
-  const [declared, text] = [await declaredIfReadable(ports), target.kind === "file" ? target.file : target.addon];
-  const isListed = declared.some(({ manifest }) => [addonOf(manifest), manifest.origin.file].includes(text));
-  if (isListed || declared.length === 0) return identityOfTarget(target, declared);
-  const lineage = await readLineage(ports, await storeOf(ports).list(ports.signal), { text }).catch(ifUnreadable);
-  return lineage === undefined ? {} : identityOfTarget(addonTarget(lineage.addon), declared);
+/** The manifests that Keelson reconciles, by key. Empty if the state cannot be read: a pause needs no access to it. */
+async function declaredIn(ports: HistoryPorts): Promise<State["inventory"]> {
+  return (await readSetIfReadable(ports))?.state.inventory ?? new Map();
 }
 
-/** The objects of the newest revision, or an empty list if it cannot be read. Pausing does not require access to revisions. */
-export function declaredIfReadable(ports: HistoryPorts): Promise<Revision["contents"]> {
-  return declaredIn(ports).catch(noneIfUnreadable);
-}
-
-/** A `catch` handler for revisions that cannot be read. */
-export function noneIfUnreadable(error: unknown): readonly never[] {
-  if (!isKeelsonError(error, "Forbidden", "NotFound", "Unreadable")) throw error;
-  return [];
-}
-
-/** The objects of the newest revision. */
-async function declaredIn(ports: HistoryPorts): Promise<Revision["contents"]> {
-  const [store, { signal }] = [storeOf(ports), ports];
-  const newest = (await store.list(signal)).at(-1);
-  return newest === undefined ? [] : (await store.load(newest.revision, signal)).contents;
+/** An add-on that is a single file is paused by its file name, which daemons of earlier releases understand too. */
+function addonTarget(addon: string): PauseTarget {
+  return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }

@@ -8,7 +8,7 @@ import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts, Request } from "../history/history-ports.ts";
 import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { pauseTarget, readIdentity } from "./pause-target.ts";
+import { pauseTarget } from "./pause-target.ts";
 
 /** Pauses an add-on, a file or an object. `lasting` is the duration given with `--for`. */
 export function pause(
@@ -39,8 +39,7 @@ async function requestPause(
   const { pauses } = await controlOf(ports);
   const over = pauses.filter((pause) => pause.until <= now).map((pause) => pause.target);
   if (over.length > 0) await removePauses(client, namesOf(set), { targets: over, signal });
-  const identity = await readIdentity(ports, target);
-  await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, ...identity, signal });
+  await writePause(client, namesOf(set), { target, until, by, at: isoOf(now), reason, signal });
   return pauseReport({ target, until, by, at: now, reason });
 }
 

@@ -1,13 +1,22 @@
 import type { Settings } from "../../config/index.ts";
-import { isAbout, namesOf, type Pin, pinReport, targetId, writeResume } from "../../controllers/addon/index.ts";
+import {
+  isAbout,
+  isRejected,
+  namesOf,
+  type Pin,
+  pinReport,
+  targetId,
+  wantedContent,
+  writeResume,
+} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import type { HistoryPorts, Request } from "../history/history-ports.ts";
-import { controlOf, historyPorts, isoOf, requestOf } from "../history/history-ports.ts";
-import { findAddon, findByAnyName } from "../status/addon-name.ts";
-import { pinnedName } from "../status/addon-status.ts";
-import { findStatusIfReadable, rejectOlderDaemon } from "../status/stored-status.ts";
+import { awaitedBy } from "../history/addon-names.ts";
+import type { HistoryPorts, HistorySet, Request } from "../history/history-ports.ts";
+import { controlOf, historyPorts, isoOf, readSetIfReadable, requestOf } from "../history/history-ports.ts";
+import { findAddon } from "../status/addon-name.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { knownAddon } from "./pause-target.ts";
 import type { ResumeReport } from "./reports.ts";
 
@@ -18,16 +27,17 @@ export function resume(settings: Settings, io: OperationIo, addon?: string): Pro
   );
 }
 
-/** Asks the leader to remove the revision pin that a rollback created, and to apply the add-on directory again. */
+/** Asks the leader to end a rollback and to apply the files again, even if an automatic rollback has rejected them. */
 export async function requestResume(ports: HistoryPorts, { by, now }: Request, given?: string): Promise<ResumeReport> {
   const { client, signal } = ports;
   await rejectOlderDaemon(ports);
-  const { suspended, setPin: hold = suspended, pins = [], invalid } = await controlOf(ports);
+  const set = await readSetIfReadable(ports);
+  const { suspended, setPin: hold = suspended, pins = [], invalid } = set?.control ?? (await controlOf(ports));
   const broken = invalid.filter(({ kind }) => kind === "pin" || kind === "rejected");
   const named = [...pins.map((pin) => pin.addon), ...broken.map(({ target }) => target && targetId(target))].flatMap(
     (name) => name ?? [],
   );
-  const text = given && (findAddon(given, named) ?? (await formerName(ports, given, pins)));
+  const text = given && (findAddon(given, named) ?? formerName(set, given, pins));
   const addon = text === undefined ? undefined : findAddon(text, named);
   if (text !== undefined && hold !== undefined && addon === undefined) {
     const message = `the whole set is pinned to revision ${hold.revision}, not ${text} alone: run keelson resume without an add-on`;
@@ -40,7 +50,8 @@ export async function requestResume(ports: HistoryPorts, { by, now }: Request, g
   const ended = pins.filter((pin) => text === undefined || pin.addon === addon).map(pinReport);
   const was = text === undefined ? hold : undefined;
   if (was === undefined && ended.length + removed.length === 0) return {};
-  await writeResume(client, namesOf(ports.set), { addon: name, by, at: isoOf(now), signal });
+  const ofState = set && { allowed: rejectedIn(set, name), generation: set.state.generation };
+  await writeResume(client, namesOf(ports.set), { ...ofState, addon: name, by, at: isoOf(now), signal });
   return {
     ...(was && { was: pinReport(was) }),
     ...(ended.length > 0 && { pins: ended }),
@@ -48,20 +59,19 @@ export async function requestResume(ports: HistoryPorts, { by, now }: Request, g
   };
 }
 
-/**
- * The name under which a renamed add-on is pinned; `text` if there is none. The status lacks the new name while the add-on is
- * removed or the leader's files are outdated, but the pin has it if the rename came first.
- */
-async function formerName(ports: HistoryPorts, text: string, pins: readonly Pin[]): Promise<string> {
-  const { report } = await findStatusIfReadable(ports);
-  const name = pinnedName(report, text);
-  const declared = report?.addons?.flatMap((each) => (each.objects > 0 ? each.name : [])) ?? [];
-  const alias = findByAnyName(
-    name,
-    pins.map(({ aliases = [] }) => aliases),
-  );
-  const pin = pins.find(({ aliases }) => alias !== undefined && aliases?.includes(alias));
-  // Once the leader has seen the pin, the status lists the objects under the pin's name. Any under this name are another add-on's.
-  const isTaken = report?.pins?.some(({ addon }) => addon === pin?.addon) && findAddon(name, declared) !== undefined;
-  return isTaken ? name : (pin?.addon ?? name);
+/** The name under which a renamed add-on is pinned; `text` if there is none. */
+function formerName(set: HistorySet | undefined, text: string, pins: readonly Pin[]): string {
+  const awaited = set && awaitedBy(set.situation, text);
+  const pin = pins.find(({ addon, aliases = [] }) => addon === awaited || findAddon(text, aliases) !== undefined);
+  return pin?.addon ?? text;
+}
+
+/** The content of the files of one add-on, or of each, that an automatic rollback has rejected. */
+function rejectedIn({ state, situation }: HistorySet, only: string | undefined): ReadonlyMap<string, string> {
+  const contents = [...state.addons].flatMap(([name, addon]) => {
+    const isMeant = name === (only ?? name) && isRejected(situation, { name, addon });
+    const content = isMeant ? wantedContent(situation, { name, addon }) : undefined;
+    return content === undefined ? [] : [[name, content] as const];
+  });
+  return new Map(contents);
 }

@@ -1,12 +1,5 @@
 import type { Settings } from "../../config/index.ts";
-import {
-  namesOf,
-  type PinReport,
-  packageFoldersOf,
-  pinReport,
-  readOwn,
-  writePackageRequest,
-} from "../../controllers/addon/index.ts";
+import { namesOf, type PinReport, pinReport, writePackageRequest } from "../../controllers/addon/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import {
   controlOf,
@@ -14,6 +7,7 @@ import {
   historyPorts,
   isoOf,
   type Request,
+  readSetIfReadable,
   requestOf,
 } from "../history/history-ports.ts";
 import { knownAddon } from "./pause-target.ts";
@@ -39,11 +33,8 @@ export function retry(settings: Settings, addon: string, io: OperationIo): Promi
 export async function requestRetry(ports: HistoryPorts, { by, now }: Request, text: string): Promise<RetryReport> {
   const { client, set, signal } = ports;
   const names = namesOf(set);
-  // Look for the name among the packages in the status ConfigMap first, because `knownAddon` can miss a removed package.
-  // Such a package may have no objects left, but still need a retry because its delete hook has failed.
-  const isStored = packageFoldersOf(await readOwn(client, names.statusConfigMap, signal)).has(text);
-  const addon = isStored ? text : await knownAddon(ports, text);
-  const { pins, setPin } = await controlOf(ports);
+  const addon = await knownAddon(ports, text);
+  const { pins, setPin } = (await readSetIfReadable(ports))?.control ?? (await controlOf(ports));
   const pin = pins?.find((each) => each.addon === addon) ?? setPin;
   await writePackageRequest(client, names, { request: "retry", addon, by, at: isoOf(now), signal });
   return { addon, ...(pin && { pin: pinReport(pin) }) };

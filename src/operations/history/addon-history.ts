@@ -1,64 +1,99 @@
-import { describeChange, FIRST_REVISION, ifUnreadable, type RevisionSummary } from "../../history/index.ts";
+// The history of one add-on. It names no other.
+import {
+  changeOf,
+  type Entry,
+  isInstalled,
+  type Named,
+  ownCause,
+  renderOf,
+  type StatusReport,
+} from "../../controllers/addon/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
-import { type AddonInRevision, namesIn, precedesInstallation, readLineage } from "./addon-lineage.ts";
-import { type HistoryPorts, storeOf } from "./history-ports.ts";
+import { type HistorySet, ifUnreadable, isoOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
-import { storedVersionOf } from "./stored-version.ts";
 
 type Row = HistoryReport["revisions"][number];
 
-/** The revisions that changed an add-on, plus the revision that the add-on is pinned to. */
-export async function historyOfAddon(
-  ports: HistoryPorts,
-  all: readonly RevisionSummary[],
-  { text, pinned }: { readonly text: string; readonly pinned: (addon: string) => number | undefined },
-): Promise<HistoryReport> {
-  const { addon, stored } = await readLineage(ports, all, { text });
-  const pin = [addon, ...namesIn(stored)].map(pinned).find((revision) => revision !== undefined);
-  const revisions: Row[] = [];
-  for (const [at, each] of stored.entries()) {
-    const isPinned = each.summary.revision === pin;
-    if (each.change === undefined && !isPinned) continue;
-    if (!isPinned && precedesInstallation(stored, at)) continue;
-    const version = await readVersion(ports, each);
-    const outcome = isPinned ? "pinned" : outcomeOf(stored, at);
-    revisions.push({ ...rowOf(each, at === 0), outcome, ...(version && { version }) });
+const MAX_ATTEMPTS = 5;
+
+/** The revisions that changed an add-on, and the one to which it is pinned. */
+export async function revisionsOfAddon(
+  set: HistorySet,
+  subject: Named,
+  { pin, signal }: { readonly pin: number | undefined; readonly signal: AbortSignal },
+): Promise<readonly Row[]> {
+  const [{ revisions, state }, { name, addon }] = [set, subject];
+  const numbers = new Set([...addon.history.map(({ revision }) => revision), pin ?? 0]);
+  const rows: Row[] = [];
+  for (const revision of [...numbers].sort((a, b) => a - b)) {
+    const entry = revisions.entryOf(name, revision);
+    if (entry === undefined || !state.notes.has(revision)) continue;
+    const summary = revisions.summary(revision, name);
+    const chart = renderOf(addon, entry.version.render)?.details?.chart;
+    const loaded = chart === undefined ? await revisions.load(revision, signal, name).catch(ifUnreadable) : undefined;
+    const version = chart?.version ?? (loaded && versionInRevision(loaded, name));
+    rows.push({
+      ...summary,
+      ...changeIn(summary, subject, entry),
+      outcome: revision === pin ? "pinned" : outcomeOf(addon.history, entry),
+      ...(version && { version }),
+    });
   }
-  return { addon, revisions };
+  return rows;
 }
 
-/** The outcome of the add-on version that revision `stored[at]` introduced. */
-export function outcomeOf(stored: readonly AddonInRevision[], at: number): AddonOutcome {
-  const [own, next] = [stored[at], stored.slice(at + 1).find(({ change }) => change !== undefined)];
-  if (own === undefined || own.members.size === 0) return "removed";
-  const lifetime = stored.slice(at, next && stored.indexOf(next));
-  const wasApplied = lifetime.some(({ summary, name }) => summary.unapplied?.includes(name) !== true);
-  if (!wasApplied) return next === undefined ? "pending" : "abandoned";
-  if (next === undefined) return "active";
-  const versionOf = ({ name, members }: AddonInRevision): string => storedVersionOf(name, members);
-  const firstSeen = (of: AddonInRevision): number => stored.map(versionOf).indexOf(versionOf(of));
-  // Report any return to an earlier version as a rollback, even if a user only reverted the files.
-  return next.members.size > 0 && firstSeen(next) < firstSeen(own) ? "rolled back" : "superseded";
+function changeIn(
+  { revision, cause }: Row,
+  { name, addon }: Named,
+  entry: Entry,
+): Pick<Row, "added" | "changed" | "removed" | "cause"> {
+  const none = { added: 0, changed: 0, removed: 0 };
+  if (!addon.history.includes(entry)) return { ...none, cause: "not installed yet" };
+  if (entry.revision !== revision) return { ...none, cause: `unchanged since revision ${entry.revision}` };
+  const change = changeOf(name, addon, entry);
+  const counts = { added: change.added.length, changed: change.changed.length, removed: change.removed.length };
+  // The version before it has expired, so there is nothing to compare it with.
+  if (revision !== addon.firstRevision && !addon.history.some(({ until }) => until === revision))
+    return { ...counts, cause: "the oldest stored revision" };
+  // An upgrade may change only hooks.
+  const files = change.files.length === 0 && entry.version.render !== undefined ? [`package ${name}`] : change.files;
+  return { ...counts, cause: ownCause(cause, name, change.removed.length > 0 ? change : { ...change, files }) };
 }
 
-function rowOf({ summary, members, change, isAlone }: AddonInRevision, isOldest: boolean): Row {
-  const { added = 0, changed = 0, removed = [] } = change ?? {};
-  const isOwnCause =
-    change === undefined || isAlone || summary.rollbackTo !== undefined || summary.cause === FIRST_REVISION;
-  // If earlier revisions have expired, the oldest stored revision is compared with an empty one, so the add-on always seems
-  // to have changed in it. Do not show that false change as the revision's cause.
-  const isExpired = isOldest && summary.revision > 1 && change !== undefined;
-  const cause = isExpired ? "the oldest stored revision" : isOwnCause ? summary.cause : describeChange(change);
-  return { ...summary, objects: members.size, added, changed, removed: removed.length, cause };
+function outcomeOf(history: readonly Entry[], entry: Entry): AddonOutcome {
+  const next = history[history.indexOf(entry) + 1];
+  if (!isInstalled(entry.version)) return "removed";
+  if (next === undefined) return entry.wasApplied === true ? "active" : "pending";
+  if (entry.wasApplied !== true) return "abandoned";
+  const firstSeen = (of: Entry): number => history.findIndex(({ version }) => version.content === of.version.content);
+  // Any return to an earlier version counts, even if a user has only reverted the files.
+  const hasReturned = next.restores !== undefined || (isInstalled(next.version) && firstSeen(next) < firstSeen(entry));
+  return hasReturned ? "rolled back" : "superseded";
 }
 
-/**
- * The add-on's version in a revision. A chart's version is in the summary; for plain manifests, the revision must be
- * loaded.
- */
-async function readVersion(ports: HistoryPorts, { summary, name }: AddonInRevision): Promise<string | undefined> {
-  const { revision: number, charts = {} } = summary;
-  if (Object.hasOwn(charts, name)) return charts[name]?.version;
-  const revision = await storeOf(ports).load(number, ports.signal).catch(ifUnreadable);
-  return revision && versionInRevision(revision, name);
+/** The add-on's upgrades that were not applied. */
+export function unappliedOfAddon(
+  { state }: HistorySet,
+  { name, addon }: Named,
+  report: StatusReport | undefined,
+): Pick<HistoryReport, "failure" | "pending" | "attempts"> {
+  const status = report?.addons?.find((each) => each.name === name);
+  // An older status may describe the active version as pending.
+  const isCurrent = (report?.revision ?? Infinity) >= (addon.history.at(-1)?.revision ?? 0);
+  const chart = status?.nextChart ?? renderOf(addon, addon.next)?.details?.chart;
+  const upgrade = { message: status?.message ?? "", ...(chart && { version: chart.version }) };
+  const attempts = [...state.notes.values()]
+    .flatMap((note) => note.attempts?.filter((each) => each.addon === name) ?? [])
+    .sort((a, b) => a.at - b.at)
+    .slice(-MAX_ATTEMPTS)
+    .map(({ addon: _, at, ...rest }) => ({
+      time: isoOf(at),
+      outcome: rest.message === undefined ? ("abandoned" as const) : ("failed" as const),
+      ...rest,
+    }));
+  return {
+    ...(status?.stage === "failed" && { failure: upgrade }),
+    ...(((status?.pending === true && isCurrent) || addon.next !== undefined) && { pending: upgrade }),
+    ...(attempts.length > 0 && { attempts }),
+  };
 }

@@ -3,8 +3,7 @@ import type { ProblemReport } from "../../controllers/addon/index.ts";
 import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import type { SetIdentity } from "../../engine/index.ts";
 import { identityFor, isAppliedBy } from "../../engine/index.ts";
-import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
-import { type Revision, RevisionStore, renderName } from "../../history/index.ts";
+import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { ApiResource, KubeClient } from "../../kube/index.ts";
 import {
   APPLIED_ANNOTATION,
@@ -30,12 +29,14 @@ import {
   passPorts,
 } from "../apply/open-loop.ts";
 import type { FindingReport, FsckReport } from "../reports.ts";
+import { type HistorySet, historyPorts, readSetIfReadable } from "./history-ports.ts";
 
 /** Options of a consistency check. */
 export interface FsckOptions extends PassOptions {
   /** Whether to apply the safe fixes, which change only labels, annotations and managedFields. */
   readonly isFixing: boolean;
-  readonly history: Pick<RevisionStore, "list" | "load">;
+  /** Undefined if the user may not read the state, or if it is damaged. The other checks still run. */
+  readonly stored: HistorySet | undefined;
 }
 
 /** An inconsistency, with an optional fix. A fix never changes a value that a manifest specifies. */
@@ -70,10 +71,9 @@ const PARALLEL = 8;
 export async function fsck(settings: Settings, isFixing: boolean, io: OperationIo): Promise<FsckReport> {
   if (isSingleFile(settings))
     throw new KeelsonError("Unreadable", `${settings.addonPath} is a file: fsck needs the whole directory`);
-  const { set, revisionNamespace: namespace } = settings;
-  return withClient(settings, io, (client) => {
-    const history = new RevisionStore({ client, set, namespace });
-    return fsckPass(passPorts(settings, io, client), { ...passOptions(settings, io), isFixing, history }, io.signal);
+  return withClient(settings, io, async (client) => {
+    const stored = await readSetIfReadable(historyPorts(settings, client, io));
+    return fsckPass(passPorts(settings, io, client), { ...passOptions(settings, io), isFixing, stored }, io.signal);
   });
 }
 
@@ -87,17 +87,18 @@ async function fsckPass(ports: PassPorts, options: FsckOptions, signal: AbortSig
   const opened = await openLoop(ports, options, signal);
   const { marked, problems, kinds } = await marksOf(client, opened, signal);
   const compared: Compared = { client, opened, marked };
-  const last = await lastRevision(options, signal);
+  const { stored } = options;
+  const last = stored?.revisions.newest;
   const findings = [
-    ...(await lostRenders(opened, signal)),
+    ...lostRenders(opened, stored),
     ...duplicates(opened),
     ...declaredFindings(compared),
     ...strayFindings(compared, options),
   ];
-  const withRevision = last === undefined ? findings : [...findings, ...unrecorded(opened, last)];
+  const withRevision = [...findings, ...unrecorded(opened, stored)];
   const reports: FindingReport[] = [];
   for (const finding of withRevision) reports.push(options.isFixing ? await repaired(finding, signal) : finding.report);
-  const revision = last === undefined ? {} : { revision: last.revision };
+  const revision = last === undefined ? {} : { revision: last };
   return {
     findings: reports,
     checked: { declared: opened.parts.engine.desired.objects.size, live: marked.size, kinds, ...revision },
@@ -113,17 +114,6 @@ async function repaired({ report, repair }: Finding, signal: AbortSignal): Promi
   } catch (error) {
     if (isAborted(error)) throw error;
     return { ...report, isFixed: false, error: messageOf(error) };
-  }
-}
-
-async function lastRevision({ history }: FsckOptions, signal: AbortSignal): Promise<Revision | undefined> {
-  try {
-    const last = (await history.list(signal)).at(-1);
-    return last === undefined ? undefined : await history.load(last.revision, signal);
-  } catch (error) {
-    // Still run the other checks if the user may not read Secrets, or the newest revision is damaged.
-    if (isKeelsonError(error, "Forbidden", "Unreadable", "NotFound")) return undefined;
-    throw error;
   }
 }
 
@@ -172,31 +162,25 @@ function isMarked(object: KubeObject, identity: SetIdentity): boolean {
   return labels[PART_OF_LABEL] !== "keelson" && isAppliedBy(object, identity);
 }
 
-/** Finds packages that are installed according to the status ConfigMap or the live objects, but have no stored render. */
-async function lostRenders(
-  { parts: { packages, renders, engine, names } }: OpenLoop,
-  signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  if (!packages.isLoaded) return [];
-  const installed = new Set([
-    ...packages.known.values(),
-    ...[...engine.objects].flatMap(({ live }) => (live?.isProven ? (live.package ?? []) : [])),
-  ]);
-  const records = packages.states
-    .filter(({ record, situation }) => installed.has(record.name) && situation.found !== undefined)
-    .map(({ record }) => record);
-  const lost = new Set(await renders.lost(records, signal));
-  return records
-    .filter((record) => lost.has(record) || (record.active ?? record.next) === undefined)
-    .map(({ name }) => ({
-      report: {
-        kind: "lost",
-        object: { group: "", kind: "Secret", namespace: SYSTEM_NAMESPACE, name: renderName(names.set, name) },
-        message: `the stored render of package ${name} is missing or damaged`,
-        advice:
-          "restore it from a backup, or review keelson plan: the next pass takes the package's objects over again",
-      },
-    }));
+/** Finds packages in the files that have live objects, but no stored render. */
+function lostRenders(
+  { parts: { packages, engine, names } }: OpenLoop,
+  stored: HistorySet | undefined,
+): readonly Finding[] {
+  if (stored === undefined) return [];
+  const installed = new Set([...engine.objects].flatMap(({ live }) => (live?.isProven ? (live.package ?? []) : [])));
+  const isLost = (name: string): boolean => {
+    const addon = stored.state.addons.get(name);
+    return packages.foundOf(name) !== undefined && (addon === undefined || addon.renders.length === 0);
+  };
+  return [...installed].filter(isLost).map((name) => ({
+    report: {
+      kind: "lost",
+      object: { group: "", kind: "ConfigMap", namespace: SYSTEM_NAMESPACE, name: names.statusConfigMap },
+      message: `the stored render of package ${name} is missing or damaged`,
+      advice: "restore it from a backup, or review keelson plan: the next pass takes the package's objects over again",
+    },
+  }));
 }
 
 function duplicates({ parts: { engine } }: OpenLoop): readonly Finding[] {
@@ -322,12 +306,16 @@ function describeForKubectl({ kind, group, namespace, name }: ObjectRef): string
   return `${kind.toLowerCase()}${group === "" ? "" : `.${group}`} ${name}${at}`;
 }
 
-function unrecorded({ parts: { engine } }: OpenLoop, last: Revision): readonly Finding[] {
-  const recorded = new Map(last.contents.map(({ ref, manifest }) => [refKey(ref), manifest.digest]));
+function unrecorded({ parts: { engine, cycle } }: OpenLoop, stored: HistorySet | undefined): readonly Finding[] {
+  const last = stored?.revisions.newest;
+  if (stored === undefined || last === undefined) return [];
+  const recorded = stored.revisions.members(last);
   return [...engine.desired.objects.values()].flatMap(({ key, ref, digest, origin }): readonly Finding[] => {
-    if (recorded.get(key) === digest) return [];
-    const was = recorded.has(key) ? "has a different version of it" : "does not have it";
-    const message = `revision ${last.revision}, the last one, ${was}`;
+    const own = cycle.keyOf(key);
+    // No version has a package's implicit Namespace.
+    if (recorded.get(own)?.digest === digest || !cycle.state.inventory.has(own)) return [];
+    const was = recorded.has(own) ? "has a different version of it" : "does not have it";
+    const message = `revision ${last}, the last one, ${was}`;
     const advice = "a running daemon records it as soon as it is applied";
     return [{ report: { kind: "unrecorded", object: ref, message, advice, ...origin } }];
   });

@@ -1,8 +1,15 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { namesOf, parseControl, readOwn, type Unrecorded, unrecordedOf } from "../../controllers/addon/index.ts";
-import { ifForbidden } from "../../errors/index.ts";
-import { RevisionStore } from "../../history/index.ts";
+import {
+  namesOf,
+  parseControl,
+  Revisions,
+  readOwn,
+  readSet,
+  type StoredSet,
+  withAutomaticPins,
+} from "../../controllers/addon/index.ts";
+import { ifForbidden, isKeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { requesterOf } from "../../setup/index.ts";
@@ -42,14 +49,27 @@ export async function controlOf({ client, set, signal }: HistoryPorts): Promise<
   return parseControl(await readOwn(client, namesOf(set).controlConfigMap, signal));
 }
 
-/** What has been applied but not stored as a revision. Undefined if there is nothing, or the user may not read the status. */
-export async function readUnrecorded({ client, set, signal }: HistoryPorts): Promise<Unrecorded | undefined> {
-  return unrecordedOf(await readOwn(client, namesOf(set).statusConfigMap, signal).catch(ifForbidden));
+/** The stored state of a set, with its revisions. `control` has the automatic rollbacks among its pins. */
+export interface HistorySet extends StoredSet {
+  readonly revisions: Revisions;
 }
 
-/** The set's revisions. */
-export function storeOf({ client, set, revisionNamespace }: HistoryPorts): RevisionStore {
-  return new RevisionStore({ client, set, namespace: revisionNamespace });
+/** Reads the state. That of an earlier release is converted in memory only. */
+export async function readHistorySet({ client, set, revisionNamespace, signal }: HistoryPorts): Promise<HistorySet> {
+  const stored = await readSet(client, { set, revisions: { namespace: revisionNamespace } }, signal);
+  // An earlier release stores its automatic rollbacks as pins.
+  const control = stored.isImported ? stored.control : withAutomaticPins(stored.control, stored.situation);
+  return { ...stored, control, revisions: new Revisions(stored) };
+}
+
+/** Like {@link readHistorySet}, for requests that must work without access to the state. */
+export function readSetIfReadable(ports: HistoryPorts): Promise<HistorySet | undefined> {
+  return readHistorySet(ports).catch(ifForbidden).catch(ifUnreadable);
+}
+
+/** A `catch` handler for a state or manifests that are missing or damaged. */
+export function ifUnreadable(error: unknown): undefined {
+  if (!isKeelsonError(error, "NotFound", "Unreadable")) throw error;
 }
 
 /** Milliseconds since the epoch as RFC 3339. */

@@ -1,37 +1,57 @@
 import type { Settings } from "../../config/index.ts";
-import { pinReport } from "../../controllers/addon/index.ts";
-import { listedRevisions } from "../../history/index.ts";
+import { type PinReport, pinReport, type StatusReport } from "../../controllers/addon/index.ts";
+import type { RevisionSummary } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import { listedName } from "../status/addon-status.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { historyOfAddon } from "./addon-history.ts";
-import type { HistoryPorts } from "./history-ports.ts";
-import { controlOf, historyPorts, storeOf } from "./history-ports.ts";
-import { unappliedOfAddon } from "./newer-version.ts";
+import { revisionsOfAddon, unappliedOfAddon } from "./addon-history.ts";
+import { addonWithHistory } from "./addon-names.ts";
+import { type HistoryPorts, historyPorts, readHistorySet } from "./history-ports.ts";
 import type { HistoryReport } from "./reports.ts";
 
 /** The revisions of the set. If `addon` is set, only that add-on's revisions, plus its upgrades that were not applied. */
 export function history(settings: Settings, io: OperationIo, addon?: string): Promise<HistoryReport> {
   return withClient(settings, io, async (client) => {
     const ports = historyPorts(settings, client, io);
-    const report = await readHistory(ports, addon && listedName((await findStatusIfReadable(ports)).report, addon));
-    if (report.addon === undefined) return report;
-    const changedIn = report.revisions.at(-1)?.revision ?? 0;
-    return { ...report, ...(await unappliedOfAddon(ports, report.addon, changedIn)) };
+    return readHistory(ports, addon, addon === undefined ? undefined : (await findStatusIfReadable(ports)).report);
   });
 }
 
-/** The revisions of a set or of one add-on, oldest first, with the pins. */
-export async function readHistory(ports: HistoryPorts, addon?: string): Promise<HistoryReport> {
-  const [revisions, control] = await Promise.all([storeOf(ports).list(ports.signal), controlOf(ports)]);
-  const pinned = (name: string): number | undefined =>
-    (control.pins?.find((pin) => pin.addon === name) ?? control.setPin)?.revision;
-  const all = new Set([control.setPin ?? [], control.pins ?? []].flat().map(({ revision }) => revision));
-  const report: HistoryReport =
-    addon === undefined
-      ? { revisions: listedRevisions(revisions, all) }
-      : await historyOfAddon(ports, revisions, { text: addon, pinned });
-  const pins = (control.pins ?? []).filter((pin) => addon === undefined || pin.addon === report.addon).map(pinReport);
-  return { ...report, ...(control.setPin && { hold: pinReport(control.setPin) }), ...(pins.length > 0 && { pins }) };
+/** The revisions of a set or of one add-on, oldest first, with the pins. `status` tells why an upgrade is not applied. */
+export async function readHistory(ports: HistoryPorts, text?: string, status?: StatusReport): Promise<HistoryReport> {
+  const set = await readHistorySet(ports);
+  const { setPin, pins = [] } = set.control;
+  const reportOf = (shown: readonly PinReport[]): Pick<HistoryReport, "hold" | "pins"> => ({
+    ...(setPin && { hold: pinReport(setPin) }),
+    ...(shown.length > 0 && { pins: shown }),
+  });
+  if (text === undefined) {
+    const pinned = new Set([setPin ?? [], pins].flat().map(({ revision }) => revision));
+    return { revisions: set.revisions.list(pinned), ...reportOf(pins.map(pinReport)) };
+  }
+  const subject = addonWithHistory(set, text);
+  const own = pins.filter(({ addon, aliases }) => addon === subject.name || aliases?.includes(subject.name));
+  return {
+    addon: subject.name,
+    revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, signal: ports.signal }),
+    ...reportOf(own.map(pinReport)),
+    ...unappliedOfAddon(set, subject, status),
+  };
+}
+
+/** The add-ons whose version in each revision was rolled back automatically. Omits the revisions that have none. */
+export async function findRejectedRevisions(
+  ports: HistoryPorts,
+  summaries: readonly RevisionSummary[],
+): Promise<ReadonlyMap<number, readonly string[]>> {
+  const { state, revisions } = await readHistorySet(ports);
+  const rejected = new Set(state.rejected);
+  const found = summaries.map(({ revision }) => {
+    const names = [...state.addons.keys()].filter((name) => {
+      const entry = revisions.entryOf(name, revision);
+      return entry !== undefined && entry.wasHealthy !== true && rejected.has(entry.version.content);
+    });
+    return [revision, names] as const;
+  });
+  return new Map(found.filter(([, names]) => names.length > 0));
 }

@@ -1,8 +1,7 @@
 import { resolveDesired } from "../../engine/index.ts";
 import type { RevisionObject } from "../../history/index.ts";
 import { APPLIED_ANNOTATION, digestOf, parseJson } from "../../object/index.ts";
-import type { HistoryPorts } from "./history-ports.ts";
-import { storeOf } from "./history-ports.ts";
+import type { HistoryPorts, HistorySet } from "./history-ports.ts";
 
 /**
  * Whether it is safe to roll back to an imported revision. Such a revision was copied from an older Keelson release's
@@ -12,12 +11,15 @@ import { storeOf } from "./history-ports.ts";
  *
  * A rollback that was already active when Keelson was upgraded meets both conditions.
  */
-export async function isAlreadyActive(ports: HistoryPorts, contents: readonly RevisionObject[]): Promise<boolean> {
+export async function isAlreadyActive(
+  ports: HistoryPorts,
+  { revisions }: HistorySet,
+  contents: readonly RevisionObject[],
+): Promise<boolean> {
   const { client, signal } = ports;
-  const store = storeOf(ports);
-  const newest = (await store.list(signal)).at(-1);
-  if (newest === undefined || newest.isImported) return false;
-  const own = await store.members(newest.revision, signal);
+  const { newest } = revisions;
+  if (newest === undefined || revisions.summary(newest).isImported) return false;
+  const own = revisions.members(newest);
   // The revision's stored list of keys and digests may be forged too, so compute them from the manifests again.
   const input = { declared: contents, mentioned: [], broken: [], isMissing: false, reduced: new Map() };
   const { objects } = await resolveDesired(input, {
@@ -30,7 +32,7 @@ export async function isAlreadyActive(ports: HistoryPorts, contents: readonly Re
     const digest = digestOf(parseJson(manifest.body));
     const known = own.get(key);
     if (resource === undefined || (manifest.package ?? manifest.initial) !== undefined) return false;
-    if (known?.digest === digest && known.mode === mode) continue;
+    if (known?.digest === digest && (known.isEnsureExists === true) === (mode === "EnsureExists")) continue;
     const live = await client.get(resource, ref, { metadataOnly: true, signal }).catch(() => undefined);
     if (mode !== "Reconcile" || live?.metadata.annotations?.[APPLIED_ANNOTATION]?.split("@")[0] !== digest)
       return false;

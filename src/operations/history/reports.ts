@@ -70,7 +70,7 @@ export interface RevisionDiffReport {
   readonly keptCrds?: readonly string[];
   /** In a rollback preview: the hooks that Helm would run but Keelson skips, such as `pre-rollback Job undo of db`. */
   readonly skippedHooks?: readonly string[];
-  /** In a rollback preview: possible effects that `changes` does not show. */
+  /** What `changes` does not show: expired versions and, in a rollback preview, possible effects. */
   readonly warnings?: readonly string[];
 }
 

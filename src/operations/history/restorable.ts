@@ -1,27 +1,51 @@
+import { isInstalled, isRefused, whyIncomplete } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import { type Revision, unservedKinds, whyIncomplete } from "../../history/index.ts";
-import type { HistoryPorts } from "./history-ports.ts";
+import { type Revision, unservedKinds } from "../../history/index.ts";
+import { addonWithHistory } from "./addon-names.ts";
+import type { HistoryPorts, HistorySet } from "./history-ports.ts";
+
+/** What a rollback restores. */
+export interface Restored {
+  /** Undefined for the whole set. */
+  readonly addon: string | undefined;
+  /** The revision, with the objects of that add-on only. */
+  readonly target: Revision;
+}
 
 /**
- * Checks that `addon`, or all add-ons, can be rolled back to a revision. The revision must contain all their objects, and
- * the API server must still serve the objects' kinds. Kinds that were already unavailable when the revision was stored are
- * ignored.
+ * Loads what a rollback of one add-on, or of all, would restore. The revision must have all their objects, and the API
+ * server must still serve the kinds that it served then.
  *
- * @throws KeelsonError `Refused` if the rollback is not possible
+ * @throws KeelsonError `NotFound`, or `Refused` if the rollback is not possible
  */
-export async function requireRestorable(
+export async function readRestorable(
   { client, signal }: HistoryPorts,
-  target: Revision,
-  addon: string | undefined,
-): Promise<void> {
-  const { revision, contents, unserved: never = [] } = target;
+  set: HistorySet,
+  { revision, addon: text }: { readonly revision: number; readonly addon?: string | undefined },
+): Promise<Restored> {
+  const [{ revisions, situation, state }, place] = [set, `revision ${revision}`];
   const refusal = (why: string): KeelsonError =>
-    new KeelsonError("Refused", `rollback ${revision}: ${why}; nothing was changed`, {
-      object: `revision ${revision}`,
-    });
-  const lack = whyIncomplete(target, addon);
-  if (lack !== undefined) throw refusal(`${lack}: roll back single add-ons that had no error, or restore the files`);
-  const lost = (await unservedKinds(contents, client.discovery, signal)).filter((kind) => !never.includes(kind));
+    new KeelsonError("Refused", `rollback ${revision}: ${why}; nothing was changed`, { object: place });
+  const whole = revisions.summary(revision);
+  const addon = text === undefined ? undefined : addonWithHistory(set, text, place).name;
+  const target = await revisions.load(revision, signal, addon);
+  const lack = whyIncomplete(addon === undefined ? whole : target);
+  if (lack !== undefined)
+    throw refusal(`${lack}: roll back single add-ons to a revision from keelson history ADDON, or restore the files`);
+  for (const name of addon === undefined ? state.addons.keys() : [addon]) {
+    const entry = revisions.entryOf(name, revision);
+    if (addon !== undefined && (entry === undefined || !isInstalled(entry.version))) {
+      const message = `${place} has no add-on "${text}", so a rollback would uninstall it: name a revision from keelson history ${addon}`;
+      throw new KeelsonError("NotFound", message, { disposition: "user" });
+    }
+    if (entry !== undefined && isRefused(situation, entry, revision))
+      throw refusal(
+        `it would replace a generated value of ${name} by one that the live object has never had: restore the files`,
+      );
+  }
+  const unserved = await unservedKinds(target.contents, client.discovery, signal);
+  const lost = unserved.filter((kind) => !target.unserved?.includes(kind));
   if (lost.length > 0)
     throw refusal(`the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied`);
+  return { addon, target };
 }

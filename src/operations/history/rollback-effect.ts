@@ -1,50 +1,77 @@
 // Finds the effects of a rollback that the difference between two revisions does not show.
 import { Limiter, throwIfAborted, withTimeout } from "../../async/index.ts";
 import type { PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
 import type { Revision, RevisionObject } from "../../history/index.ts";
 import { addonOf } from "../../manifest/index.ts";
-import { APPLIED_ANNOTATION, describeRef, refKey } from "../../object/index.ts";
-import { addonsOfRevision } from "../status/addon-name.ts";
+import {
+  APPLIED_ANNOTATION,
+  describeRef,
+  groupVersionKindOf,
+  type KubeObject,
+  MODE_LABEL,
+  refKey,
+} from "../../object/index.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import type { RollbackScope } from "./addon-lineage.ts";
-import type { HistoryPorts } from "./history-ports.ts";
-import { listsAllPrunes, PARALLEL, READ_WITHIN_MS, readMetadata } from "./rollback-preview.ts";
+import type { HistoryPorts, HistorySet } from "./history-ports.ts";
+import type { Restored } from "./restorable.ts";
 
-/**
- * What a user should know about a rollback to `target`. Call this before the pin is stored, because the leader then changes
- * the objects. `scope` is undefined for the whole set.
- */
+/** How many live objects are read at once, and how long all of those reads may delay a rollback. */
+const PARALLEL = 16;
+const READ_WITHIN_MS = 5_000;
+
+/** Empty if the object does not exist. Has only the manifest's mode label if the object cannot be read. */
+export type Metadata = Partial<KubeObject["metadata"]>;
+
+/** What a user should know about a rollback. Call this before the pin is stored, because the leader then changes the objects. */
 export async function readEffect(
   ports: HistoryPorts,
-  target: Revision,
-  scope: RollbackScope | undefined,
+  { state }: HistorySet,
+  { addon, target }: Restored,
 ): Promise<Pick<PinReport, "wasRunning" | "warnings">> {
   const { report: status } = await findStatusIfReadable(ports);
   const prunes = pruneWarnings(status, [target]);
   const restored = new Set(target.contents.map(({ key }) => key));
   const deletesNothing =
-    listsAllPrunes(status) && prunes.length === 0 && scope?.objects.every((key) => restored.has(key));
+    addon !== undefined &&
+    prunes.length === 0 &&
+    [...state.inventory].every(
+      ([key, item]) => item.addon !== addon || item.removal !== undefined || restored.has(key),
+    );
   if (deletesNothing && (await areApplied(ports, target.contents))) return { wasRunning: true };
   const warnings = [...prunes, ...pauseWarnings(status, target.contents)];
   return warnings.length > 0 ? { warnings } : {};
 }
 
-/**
- * Whether each live object was last applied from this manifest. The newest revision cannot tell: a pause, a dependency or the
- * API server may have kept it from being applied. False if an object cannot be read.
- */
+/** Whether each live object was last applied from this manifest. False if one cannot be read. */
 async function areApplied(ports: HistoryPorts, objects: readonly RevisionObject[]): Promise<boolean> {
-  const [signal, limiter] = [withTimeout(ports.signal, READ_WITHIN_MS), new Limiter(PARALLEL)];
-  let isSame = true;
-  const compare = async (object: RevisionObject): Promise<void> => {
-    if (!isSame) return;
-    const { uid, annotations } = await readMetadata({ ...ports, signal }, object);
-    const isApplied = annotations?.[APPLIED_ANNOTATION]?.startsWith(object.manifest.digest);
-    if (uid === undefined || !(isApplied || object.mode === "EnsureExists")) isSame = false;
+  const live = await readMetadata(ports, objects);
+  return objects.every(({ mode, manifest }, at) => {
+    const { uid, annotations } = live[at] ?? {};
+    return (
+      uid !== undefined && (mode === "EnsureExists" || annotations?.[APPLIED_ANNOTATION]?.startsWith(manifest.digest))
+    );
+  });
+}
+
+/** The metadata of these live objects. No failure prevents a rollback: the broken upgrade may be what makes them unreadable. */
+export async function readMetadata(
+  ports: HistoryPorts,
+  objects: readonly RevisionObject[],
+): Promise<readonly Metadata[]> {
+  const [{ client }, signal, limiter] = [ports, withTimeout(ports.signal, READ_WITHIN_MS), new Limiter(PARALLEL)];
+  const read = async ({ ref, manifest, mode }: RevisionObject): Promise<Metadata> => {
+    try {
+      const resource = await client.discovery.find(groupVersionKindOf(manifest), signal);
+      return resource === undefined ? {} : (await client.get(resource, ref, { signal, metadataOnly: true })).metadata;
+    } catch (error) {
+      if (!isKeelsonError(error) && !signal.aborted) throw error;
+      return isKeelsonError(error, "NotFound") ? {} : { labels: { [MODE_LABEL]: mode } };
+    }
   };
-  await Promise.all(objects.map((each) => limiter.run(() => compare(each))));
+  const all = await Promise.all(objects.map((each) => limiter.run(() => read(each))));
   throwIfAborted(ports.signal);
-  return isSame;
+  return all;
 }
 
 /**
@@ -54,7 +81,7 @@ async function areApplied(ports: HistoryPorts, objects: readonly RevisionObject[
 export function pruneWarnings(status: StatusReport | undefined, compared: readonly Revision[]): readonly string[] {
   const { objects = [], waiting = [], findings = [] } = status?.held ?? {};
   const shown = new Set(compared.flatMap(({ contents }) => contents.map(({ key }) => key)));
-  const addons = new Set(compared.flatMap(addonsOfRevision));
+  const addons = new Set(compared.flatMap(({ contents }) => contents.map(({ manifest }) => addonOf(manifest))));
   return [...objects, ...waiting].flatMap(({ object, addon = "", findings: places = [] }) => {
     const own = places.flatMap((at) => findings[at] ?? []);
     const isWaiting = own.length > 0 && own.every(({ effect, hidden }) => effect === "wait" && !hidden);

@@ -1,85 +1,122 @@
-// Finds the objects that a rollback leaves as they are, although its two revisions differ in them.
-import { Limiter, throwIfAborted, withTimeout } from "../../async/index.ts";
-import type { StatusReport } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
-import type { Revision, RevisionObject } from "../../history/index.ts";
+// What a rollback would change. It leaves some objects as they are, although its two revisions differ in them.
+import { activeOf, isMentioned, renderOf, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import {
-  describeRef,
-  groupVersionKindOf,
-  hasProtection,
-  type KubeObject,
-  MODE_LABEL,
-  refKey,
-} from "../../object/index.ts";
-import type { HistoryPorts } from "./history-ports.ts";
+  diffRevisions,
+  type maskOfRevisions,
+  type Revision,
+  type RevisionChange,
+  type RevisionObject,
+} from "../../history/index.ts";
+import { describeRef, hasProtection, MODE_LABEL, refKey } from "../../object/index.ts";
+import { findStatusIfReadable } from "../status/stored-status.ts";
+import type { HistoryPorts, HistorySet } from "./history-ports.ts";
+import type { RevisionDiffReport } from "./reports.ts";
+import type { Restored } from "./restorable.ts";
+import { type Metadata, pauseWarnings, pruneWarnings, readMetadata } from "./rollback-effect.ts";
 
-/** How many live objects are read at once, and how long all of those reads may delay a rollback. */
-export const PARALLEL = 16;
-export const READ_WITHIN_MS = 5_000;
 const REASONS = {
   ensured: "These EnsureExists objects stay as they are",
   protected: "These objects are protected from pruning, and stay",
   older: "These objects are older than the revision, and stay",
+  moved: "These objects have come from another add-on, and stay",
 } as const;
 
-/** The objects that a rollback neither updates nor deletes. */
-interface Untouched {
-  readonly keys: ReadonlySet<string>;
-  readonly warnings: readonly string[];
+/** A rollback from the revision `current`. */
+interface Rollback extends Restored {
+  readonly current: Revision;
+  readonly mask: ReturnType<typeof maskOfRevisions>;
+}
+
+/** The changes of a rollback, and what else a user should know. */
+export async function readPreview(
+  ports: HistoryPorts,
+  set: HistorySet,
+  rollback: Rollback,
+): Promise<Omit<RevisionDiffReport, "from" | "to" | "changes"> & { readonly changes: readonly RevisionChange[] }> {
+  const { addon, target, current, mask } = rollback;
+  const restored = new Set(target.contents.map(({ key }) => key));
+  const isOwn = (key: string): boolean => restored.has(key) || set.state.inventory.get(key)?.addon === addon;
+  const before = { ...current, contents: current.contents.filter(({ key }) => addon === undefined || isOwn(key)) };
+  const objects = new Map([...target.contents, ...before.contents].map((each) => [each.key, each]));
+  const all = diffRevisions(before, target, mask).map((change) => ({ ...change, key: refKey(change.ref) }));
+  const packages = new Set(target.contents.map(({ manifest }) => manifest.package?.name ?? ""));
+  const crds = all.filter(
+    ({ key, ref, action }) =>
+      ref.kind === "CustomResourceDefinition" &&
+      action !== "added" &&
+      packages.has(objects.get(key)?.manifest.package?.name ?? "/"),
+  );
+  const differing = all.flatMap((change) => (crds.includes(change) ? [] : (objects.get(change.key) ?? [])));
+  const live = await readMetadata(ports, differing);
+  const reasons = new Map(
+    differing.map((each, at) => [
+      each.key,
+      whyUntouched(set, { ...each, live: live[at] ?? {} }, { ...rollback, restored }),
+    ]),
+  );
+  const changes = all.filter(({ key }) => reasons.has(key) && reasons.get(key) === undefined);
+  const { report: status } = await findStatusIfReadable(ports);
+  const skippedHooks = rollbackHooksOf(set, changes);
+  const warnings = [
+    ...Object.values(REASONS).flatMap((reason) => {
+      const names = differing.flatMap(({ key, ref }) => (reasons.get(key) === reason ? describeRef(ref) : []));
+      return names.length === 0 ? [] : `${reason}: ${names.join(", ")}`;
+    }),
+    ...(addon === undefined ? [] : valuesWarnings(changes, current)),
+    ...pruneWarnings(status, [before, target]),
+    ...pauseWarnings(status, differing),
+  ];
+  return {
+    changes,
+    ...(crds.length > 0 && { keptCrds: crds.map(({ ref }) => ref.name) }),
+    ...(skippedHooks.length > 0 && { skippedHooks }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+}
+
+/** Why the rollback neither updates nor deletes an object. */
+function whyUntouched(
+  { state }: HistorySet,
+  { key, live: { labels = {}, annotations = {} } }: RevisionObject & { readonly live: Metadata },
+  { addon, target, restored }: Restored & { readonly restored: ReadonlySet<string> },
+): string | undefined {
+  if (labels[MODE_LABEL] === "EnsureExists") return REASONS.ensured;
+  if (restored.has(key)) return undefined;
+  if (hasProtection({ labels, annotations })) return REASONS.protected;
+  const item = state.inventory.get(key);
+  const owner = item && state.addons.get(item.addon);
+  // An object that the files have dropped is pruned, however old it is.
+  if (
+    item === undefined ||
+    owner?.source === undefined ||
+    (owner.source.plain !== undefined && !isMentioned(owner, key))
+  )
+    return undefined;
+  if (item.hasMoved === true && addon !== undefined) return REASONS.moved;
+  return item.wasCreated && item.since > target.revision ? undefined : REASONS.older;
 }
 
 /**
- * Checks the objects that differ from `target`, by their live metadata as the leader will. An object that cannot be read
- * is judged by its manifest.
+ * Warns that a rollback may change the values of a chart in `revision`. The cluster does not store which objects a chart
+ * names in `valuesFrom`, so this warns about every ConfigMap and Secret in keelson-system.
  */
-export async function readUntouched(
-  ports: HistoryPorts,
-  differing: readonly RevisionObject[],
-  { target, status }: { readonly target: Revision; readonly status: StatusReport | undefined },
-): Promise<Untouched> {
-  const restored = new Set(target.contents.map(({ key }) => key));
-  const { objects = [], waiting = [] } = status?.held ?? {};
-  const pruned = new Set([...objects, ...waiting].map(({ object }) => refKey(object)));
-  const storedAt = Math.floor(Date.parse(target.time) / 1_000) * 1_000;
-  const signal = withTimeout(ports.signal, READ_WITHIN_MS);
-  const reasonOf = async (object: RevisionObject): Promise<string | undefined> => {
-    const { labels = {}, annotations = {}, creationTimestamp = "" } = await readMetadata({ ...ports, signal }, object);
-    if (labels[MODE_LABEL] === "EnsureExists") return REASONS.ensured;
-    if (restored.has(object.key)) return undefined;
-    if (hasProtection({ labels, annotations })) return REASONS.protected;
-    // The prune of an object that an edit has removed goes on, however old the object is.
-    const mayBeRemoved = object.isLeaving === true || pruned.has(object.key) || !listsAllPrunes(status);
-    return !mayBeRemoved && Date.parse(creationTimestamp) < storedAt ? REASONS.older : undefined;
-  };
-  const limiter = new Limiter(PARALLEL);
-  const reasons = await Promise.all(differing.map((each) => limiter.run(() => reasonOf(each))));
-  throwIfAborted(ports.signal);
-  return {
-    keys: new Set(differing.flatMap(({ key }, at) => (reasons[at] === undefined ? [] : key))),
-    warnings: Object.values(REASONS).flatMap((reason) => {
-      const names = differing.flatMap(({ ref }, at) => (reasons[at] === reason ? describeRef(ref) : []));
-      return names.length === 0 ? [] : `${reason}: ${names.join(", ")}`;
-    }),
-  };
+function valuesWarnings(changes: readonly RevisionChange[], { charts }: Revision): readonly string[] {
+  if (charts === undefined) return [];
+  return changes.flatMap(({ action, ref }) => {
+    if (ref.namespace !== SYSTEM_NAMESPACE || !["ConfigMap", "Secret"].includes(ref.kind)) return [];
+    const effect =
+      action === "removed"
+        ? "it fails, unless those values are optional"
+        : "it is upgraded, unless it is pinned or paused. That runs its hooks, and can replace generated values";
+    return `If a chart takes values from ${describeRef(ref)}, ${effect}.`;
+  });
 }
 
-/** Whether the status names every object whose prune is pending. */
-export function listsAllPrunes(status: StatusReport | undefined): boolean {
-  const { more, leftOut, moreWaiting } = status?.held ?? {};
-  return status !== undefined && !more?.length && !leftOut && !moreWaiting;
-}
-
-/** Empty if the object does not exist. Has only the manifest's mode label if the object cannot be read. */
-export async function readMetadata(
-  { client, signal }: HistoryPorts,
-  { ref, manifest, mode }: RevisionObject,
-): Promise<Partial<KubeObject["metadata"]>> {
-  try {
-    const resource = await client.discovery.find(groupVersionKindOf(manifest), signal);
-    return resource === undefined ? {} : (await client.get(resource, ref, { signal, metadataOnly: true })).metadata;
-  } catch (error) {
-    // No failure may prevent the rollback: the broken upgrade may be what makes its objects unreadable.
-    if (!isKeelsonError(error) && !signal.aborted) throw error;
-    return isKeelsonError(error, "NotFound") ? {} : { labels: { [MODE_LABEL]: mode } };
-  }
+function rollbackHooksOf({ state }: HistorySet, changes: readonly RevisionChange[]): readonly string[] {
+  const names = new Set(changes.flatMap(({ ref }) => state.inventory.get(refKey(ref))?.addon ?? []));
+  return [...names].flatMap((name) => {
+    const addon = state.addons.get(name);
+    const hooks = addon && renderOf(addon, activeOf(addon).render)?.details?.rollbackHooks;
+    return hooks?.map((hook) => `${hook} of ${name}`) ?? [];
+  });
 }

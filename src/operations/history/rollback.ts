@@ -1,16 +1,15 @@
 import type { Settings } from "../../config/index.ts";
-import type { PinReport } from "../../controllers/addon/index.ts";
-import { namesOf, pinReport, writePin } from "../../controllers/addon/index.ts";
+import { namesOf, type PinReport, pinReport, rollbackTarget, writePin } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import { addonOf } from "../../manifest/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
-import { revisionOfAddon, versionInRevision } from "../status/addon-name.ts";
+import { versionInRevision } from "../status/addon-name.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
-import { readRollbackScope } from "./addon-lineage.ts";
-import type { HistoryPorts, Request } from "./history-ports.ts";
-import { historyPorts, isoOf, requestOf, storeOf } from "./history-ports.ts";
+import { addonWithHistory } from "./addon-names.ts";
+import { type HistoryPorts, historyPorts, isoOf, type Request, readHistorySet, requestOf } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
-import { requireRestorable } from "./restorable.ts";
+import { readRestorable } from "./restorable.ts";
 import { readEffect } from "./rollback-effect.ts";
 
 /** The target of a rollback: the set or an add-on, and a revision. */
@@ -30,30 +29,53 @@ export function rollback(settings: Settings, to: RollbackTarget, io: OperationIo
   );
 }
 
-/**
- * Asks the leader to apply a revision and to pin it. Rejects with `NotFound` if there is no such revision, and with `Refused` if
- * it cannot be restored (see {@link requireRestorable}).
- */
+/** Asks the leader to apply a revision and to pin it. Rejects like {@link readRestorable}. */
 export async function requestRollback(ports: HistoryPorts, request: Request & RollbackTarget): Promise<PinReport> {
   const { client, signal } = ports;
   const { revision, by, now, reason } = request;
   await rejectOlderDaemon(ports);
-  const stored = await storeOf(ports).load(revision, signal);
-  const scope = request.addon === undefined ? undefined : await readRollbackScope(ports, request.addon, revision);
-  const addon = scope?.addon;
-  const target = revisionOfAddon(stored, addon);
+  const set = await readHistorySet(ports);
+  const { addon, target } = await readRestorable(ports, set, request);
   const { contents, isImported } = target;
-  if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, contents))) {
+  if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, set, contents))) {
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
-  await requireRestorable(ports, target, addon);
-  const effect = await readEffect(ports, target, scope);
-  await writePin(client, namesOf(ports.set), { ...scope, revision, by, at: isoOf(now), reason, signal });
-  const version = addon === undefined ? undefined : versionInRevision(stored, addon);
+  const effect = await readEffect(ports, set, { addon, target });
+  const former = addon === undefined ? undefined : contents.map(({ manifest }) => addonOf(manifest))[0];
+  // A daemon of an earlier release knows an add-on by the name that it had in the revision.
+  const names =
+    set.isImported && addon !== undefined && former !== addon
+      ? { addon: former ?? addon, aliases: [addon] }
+      : { addon };
+  await writePin(client, namesOf(ports.set), { ...names, revision, by, at: isoOf(now), reason, signal });
+  const version = addon && (target.charts?.[addon]?.version ?? versionInRevision(target, former ?? addon));
   return {
     ...pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) }),
     ...(version && { version }),
     ...effect,
   };
+}
+
+/**
+ * The revision that `keelson rollback ADDON` pins: that of the active version if the files are ahead of it, or else that of
+ * the last earlier version which was applied and not rejected.
+ */
+export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
+  return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
+}
+
+/** See {@link previousRevision}. */
+export async function findPreviousRevision(ports: HistoryPorts, text: string): Promise<number> {
+  const set = await readHistorySet(ports);
+  const { name } = addonWithHistory(set, text);
+  const pin = set.control.pins?.find(({ addon }) => addon === name) ?? set.control.setPin;
+  if (pin?.rejected !== undefined) {
+    const message = `${name} was already rolled back to revision ${pin.revision}: fix its files, or name an older revision from keelson history ${name}`;
+    throw new KeelsonError("Refused", message);
+  }
+  const target = rollbackTarget(set.situation, name);
+  if (target !== undefined) return target;
+  const advice = pin === undefined ? "fix or restore its files" : `it is already pinned to revision ${pin.revision}`;
+  throw new KeelsonError("Refused", `the history has no earlier version of ${name} to return to: ${advice}`);
 }

@@ -4,7 +4,7 @@ import { treeOf } from "../../manifest/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import type { HistoryPorts } from "./history-ports.ts";
-import { historyPorts, storeOf } from "./history-ports.ts";
+import { historyPorts, readHistorySet } from "./history-ports.ts";
 import type { RevisionReport } from "./reports.ts";
 
 /** One revision, with its objects. */
@@ -17,7 +17,7 @@ export function showRevision(settings: Settings, revision: number, io: Operation
  * revisions.
  */
 async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
-  const { contents, ...summary } = await storeOf(ports).load(revision, ports.signal);
+  const { contents, ...summary } = await (await readHistorySet(ports)).revisions.load(revision, ports.signal);
   const mask = maskOfRevisions({ contents });
   return {
     ...summary,

@@ -1,6 +1,12 @@
 // Reads what `keelson override` needs to detect a manual change: the live object, the applied manifest, and reverted drift.
 import { systemClock } from "../../async/index.ts";
-import { addonIdentity, namesOf, pausedUntil, type RevertedDrift } from "../../controllers/addon/index.ts";
+import {
+  addonIdentity,
+  namesOf,
+  pausedUntil,
+  type RevertedDrift,
+  SYSTEM_NAMESPACE,
+} from "../../controllers/addon/index.ts";
 import { identityFor } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern, type RevisionObject } from "../../history/index.ts";
@@ -16,7 +22,7 @@ import {
   PACKAGE_LABEL,
   refKey,
 } from "../../object/index.ts";
-import { controlOf, type HistoryPorts, storeOf } from "../history/history-ports.ts";
+import { controlOf, type HistoryPorts, readHistorySet } from "../history/history-ports.ts";
 import { servedKind } from "../served-kind.ts";
 import { findStatus } from "../status/stored-status.ts";
 
@@ -99,7 +105,7 @@ async function revertedAfter(ports: HistoryPorts, appliedTime: string | undefine
 }
 
 /**
- * Searches the revisions for the manifest that was last applied. The newest revision may have a newer manifest that was
+ * Searches the versions of the object's add-on for the manifest that was last applied. The active one may have a newer manifest that was
  * never applied because of a pause. Comparing the live object with that newer manifest would wrongly report the differences
  * as manual changes.
  */
@@ -108,16 +114,20 @@ async function appliedManifest(
   ref: ObjectRef,
   digest: string | undefined,
 ): Promise<RevisionObject | KeelsonError> {
-  const store = storeOf(ports);
+  const key = refKey(ref);
   try {
-    for (const { revision } of (await store.list(ports.signal)).toReversed()) {
-      const stored = (await store.load(revision, ports.signal)).contents.find(({ key }) => key === refKey(ref));
-      if (stored === undefined) break;
-      if (digest === undefined || stored.mode === "EnsureExists" || stored.manifest.digest === digest) return stored;
-    }
+    const { state, bodies } = await readHistorySet(ports);
+    const item = state.inventory.get(key);
+    const earlier = state.addons.get(item?.addon ?? "")?.history.toReversed() ?? [];
+    const member = [item?.member, ...earlier.map(({ version }) => version.manifests.members.get(key))].find(
+      (each) => each !== undefined && (digest === undefined || each.isEnsureExists === true || each.digest === digest),
+    );
+    const [manifest] = member === undefined ? [] : await bodies.load([member], ports.signal);
+    if (manifest !== undefined)
+      return { key, ref, mode: member?.isEnsureExists ? "EnsureExists" : "Reconcile", manifest };
   } catch (cause) {
     if (!isKeelsonError(cause, "Forbidden")) throw cause;
-    const message = `${describeRef(ref)}: reading its manifest needs permission to list and get Secrets in ${ports.revisionNamespace}`;
+    const message = `${describeRef(ref)}: reading its manifest needs permission to list and get Secrets in ${SYSTEM_NAMESPACE}`;
     return new KeelsonError("Forbidden", message, { disposition: "user", cause });
   }
   const message = `${describeRef(ref)}: no revision has its manifest; check that it belongs to an add-on of this set (--set)`;

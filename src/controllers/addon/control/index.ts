@@ -9,4 +9,4 @@
  */
 
 export { describeTarget, pausedUntil } from "./pauses.ts";
-export { addonTarget, currentTargets, identityOfTarget } from "./renamed-pauses.ts";
+export { withAutomaticPins } from "./pin-changes.ts";

@@ -2,8 +2,6 @@ import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
 import type { PausedUntil } from "../../../engine/index.ts";
 import { silentLogger } from "../../../log/index.ts";
-import { digestOf, refKey } from "../../../object/index.ts";
-import { desiredSet } from "../samples.case.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { Pauses, pausedUntil } from "./pauses.ts";
 
@@ -16,7 +14,7 @@ function fixture() {
   const notified: (PausedUntil | undefined)[] = [];
   const changes: string[] = [];
   const pauses = new Pauses({
-    engine: { setPauses: (until) => notified.push(until), desired: desiredSet([]), addonOf: () => undefined },
+    engine: { setPauses: (until) => notified.push(until) },
     clock,
     log: silentLogger,
     onChange: ({ kind, pause }) => changes.push(`${kind} ${pause.target.kind}`),
@@ -93,13 +91,5 @@ describe("pausedUntil", () => {
     const [long, short] = [pause(FILE, 2_000), pause(FILE, 1_000)];
 
     expect(pausedUntil([long, short])!(ref, "a.yaml")).toBe(long.until);
-  });
-
-  it("covers a paused file's object under another file name only once the object is removed", () => {
-    const paused = { ...fixture().pause(FILE, 1_000), objects: [refKey(ref)] };
-    const until = pausedUntil([paused])!;
-
-    expect(until(ref, "b.yaml", { addon: "b.yaml", digest: undefined })).toBe(paused.until);
-    expect(until(ref, "b.yaml", { addon: "b.yaml", digest: digestOf("manifest") })).toBeUndefined();
   });
 });

@@ -1,15 +1,13 @@
 import type { Clock } from "../../../async/index.ts";
-import type { DesiredSet, Engine, PausedUntil } from "../../../engine/index.ts";
+import type { Engine, PausedUntil } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { addonOfFile } from "../../../manifest/index.ts";
 import { describeRef, equalJson, refKey } from "../../../object/index.ts";
 import type { Pause, PauseTarget } from "../state/control.ts";
 import { targetId } from "../state/control.ts";
-import { currentTargets, removedTarget } from "./renamed-pauses.ts";
 
 /** The dependencies of {@link Pauses}. Pause times are wall-clock times. */
 export interface PausesPorts {
-  readonly engine: Pick<Engine, "setPauses" | "desired" | "addonOf">;
+  readonly engine: Pick<Engine, "setPauses">;
   readonly clock: Clock;
   readonly log: Logger;
   /** Called when a pause begins, is ended by a user, or expires. */
@@ -22,7 +20,8 @@ export interface PauseChange {
   readonly pause: Pause;
 }
 
-type Cause = "versions" | "import" | "invalid" | "hooks";
+/** Names a reason for a suspension. */
+type Cause = string;
 
 const MESSAGES = {
   began: "{target} is paused until {until} by {by}: drift is reported, not reverted",
@@ -43,16 +42,9 @@ export class Pauses {
     this.#ports = ports;
   }
 
-  /** The active pauses. If a paused file or folder was renamed, the pause is listed under each new name. */
+  /** The active pauses. */
   get current(): readonly Pause[] {
-    const { engine } = this.#ports;
-    return [...this.#pauses.values()].flatMap((pause) => {
-      if (pause.objects === undefined) return pause;
-      const isRemoved = !pause.objects.some((key) => engine.desired.objects.has(key));
-      const removed = isRemoved ? removedTarget(pause, (key) => engine.addonOf(key)) : undefined;
-      const targets = removed === undefined ? currentTargets(pause, engine.desired.objects.values()) : [removed];
-      return targets.map((target) => ({ ...pause, target }));
-    });
+    return [...this.#pauses.values()];
   }
 
   /**
@@ -106,23 +98,7 @@ export class Pauses {
   }
 
   #apply(): void {
-    const { engine } = this.#ports;
-    const [stated, suspensions] = [[...this.#pauses.values()], [...this.#suspensions.values()]];
-    if (stated.every(({ objects }) => objects === undefined)) {
-      engine.setPauses(pausedUntil(stated, ...suspensions));
-      return;
-    }
-    // A paused file or folder may be renamed, so look up its current name inside the callback, once per desired set. The
-    // engine calls the callback while it switches to a new desired set. The pause thus covers the new name before any write.
-    // A new process learns the add-ons of removed objects later, so look again for each removed add-on that it asks about.
-    const bySet = new WeakMap<DesiredSet, Map<string | undefined, PausedUntil | undefined>>();
-    engine.setPauses((ref, file, of) => {
-      const known = bySet.get(engine.desired) ?? new Map<string | undefined, PausedUntil | undefined>();
-      const removed = of?.digest === undefined && file !== undefined ? addonOfFile(file) : undefined;
-      if (!known.has(removed))
-        bySet.set(engine.desired, known.set(removed, pausedUntil([...stated, ...this.current], ...suspensions)));
-      return known.get(removed)?.(ref, file, of);
-    });
+    this.#ports.engine.setPauses(pausedUntil(this.current, ...this.#suspensions.values()));
   }
 
   /** Cancels the expiry timer. */
@@ -143,9 +119,6 @@ export class Pauses {
  * Returns a function that looks up when an object's pause ends, or undefined if nothing is paused. If the object, its file
  * and its add-on have separate pauses, the latest end applies. Pure.
  *
- * A pause also covers a removed object that is listed in its `objects` (the objects declared when the pause began). The name
- * of the paused file or folder is not enough, because it may have been renamed before the object was removed.
- *
  * @param others further reasons not to write
  */
 export function pausedUntil(
@@ -154,12 +127,10 @@ export function pausedUntil(
 ): PausedUntil | undefined {
   if (pauses.length === 0 && others.every((other) => other === undefined)) return undefined;
   const ends = new Map<string, number>();
-  for (const { target, objects = [], until } of pauses)
-    for (const key of [targetKey(target), ...objects.map((each) => `removed ${each}`)])
-      ends.set(key, Math.max(until, ends.get(key) ?? 0));
+  for (const { target, until } of pauses)
+    ends.set(targetKey(target), Math.max(until, ends.get(targetKey(target)) ?? 0));
   return (ref, file, of) => {
     const keys = [`object ${refKey(ref)}`, `file ${file}`, `addon ${of?.addon}`];
-    if (of?.digest === undefined) keys.push(`removed ${refKey(ref)}`);
     const found = [...keys.map((key) => ends.get(key)), ...others.map((other) => other?.(ref, file, of))].filter(
       (end) => end !== undefined,
     );

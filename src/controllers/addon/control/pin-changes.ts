@@ -1,33 +1,42 @@
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import { type Authored, describeRollback, isSamePin, type Pin } from "../state/control.ts";
-import type { LoadedPin } from "../versions/records.ts";
+import type { Situation } from "../core/index.ts";
+import { type Authored, type Control, describeRollback, isSamePin, type Pin } from "../state/control.ts";
+import { automaticPinOf } from "../status/control-reports.ts";
 
 /** The beginning or end of a pin. */
 export type PinChange =
   | { readonly kind: "pinned"; readonly pin: Pin }
-  | { readonly kind: "refused"; readonly pin: Pin; readonly error: KeelsonError }
+  | { readonly kind: "refused"; readonly pin: Pin; readonly error: Pick<KeelsonError, "message"> }
   | { readonly kind: "resumed"; readonly pin: Pin; readonly resumed: Authored | undefined };
 
-/** The pins that began or ended between two states. Pure. */
-export function pinChanges(
-  before: ReadonlyMap<string, LoadedPin>,
-  after: ReadonlyMap<string, LoadedPin>,
-  resumed: Authored | undefined,
-): readonly PinChange[] {
-  const ended = [...before].filter(([addon]) => !after.has(addon));
-  const isKnown = (known: LoadedPin | undefined, { pin, revision, error }: LoadedPin): boolean =>
-    isSamePin(known?.pin, pin) && known?.revision === revision && known?.error === error;
-  const begun = [...after].filter(([addon, loaded]) => !isKnown(before.get(addon), loaded));
-  return [
-    ...ended.map(([, { pin }]): PinChange => ({ kind: "resumed", pin, resumed })),
-    ...begun.map(
-      ([, { pin, error }]): PinChange => (error ? { kind: "refused", pin, error } : { kind: "pinned", pin }),
-    ),
-  ];
+/** The control with the state's automatic rollbacks as pins, in place of those that an earlier release has stored. Pure. */
+export function withAutomaticPins(control: Control, situation: Situation): Control {
+  const { state } = situation;
+  const own = (control.pins ?? []).filter(({ rejected }) => rejected === undefined);
+  const names = state.rejected.length === 0 || control.setPin !== undefined ? [] : [...state.addons.keys()];
+  const free = names.filter((name) => !own.some(({ addon }) => addon === name));
+  return { ...control, pins: [...own, ...free.flatMap((name) => automaticPinOf(situation, name) ?? [])] };
 }
 
-/** Describes a pin change, for the journal and as the cause of the next revision. */
+/** The pins that began or ended between two controls. Pure. */
+export function pinChanges(before: Control, after: Control): readonly PinChange[] {
+  const [was, is] = [pinsIn(before), pinsIn(after)];
+  const isResumed = before.resumed?.at !== after.resumed?.at;
+  const ended = [...was].flatMap(([addon, pin]): PinChange | [] => {
+    if (is.has(addon)) return [];
+    const isByFiles = pin.rejected !== undefined && !isResumed;
+    return { kind: "resumed", pin, resumed: isByFiles ? { by: "Keelson after a new change", at: 0 } : after.resumed };
+  });
+  const begun = [...is].filter(([addon, pin]) => !isSamePin(was.get(addon), pin));
+  return [...ended, ...begun.map(([, pin]): PinChange => ({ kind: "pinned", pin }))];
+}
+
+function pinsIn({ setPin, pins = [] }: Control): ReadonlyMap<string | undefined, Pin> {
+  return new Map([setPin ?? [], pins].flat().map((pin) => [pin.addon, pin]));
+}
+
+/** Describes a pin change, for the log and the journal. */
 export function describePinChange(change: PinChange): string {
   if (change.kind !== "resumed") return describeRollback(change.pin);
   return `resume${change.pin.addon === undefined ? "" : ` of ${change.pin.addon}`} by ${change.resumed?.by ?? "unknown"}`;

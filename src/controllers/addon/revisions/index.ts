@@ -1,16 +1,11 @@
 /**
- * # revisions: records the set's history
+ * # revisions: the set's history, as a view of the state
  *
- * Stores a revision when the active versions change, and deletes old ones. It also detects that this node's files are
- * older than another node's (`lag.ts`), so that a new leader does not downgrade the cluster.
- *
- * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions`, `health` and
- * `install`.
+ * A revision of the set is each add-on's entry at that number. Its note has what the entries cannot tell, such as its time
+ * and cause. Nothing here makes a decision or a write.
  */
 
-export { LagCheck } from "./lag.ts";
-export { NodeSets } from "./node-sets.ts";
-export { Retention } from "./retention.ts";
-export { RevisionRecorder } from "./revision-recorder.ts";
-export { SetDigests } from "./set-digests.ts";
-export { UnrecordedVersions } from "./unrecorded-versions.ts";
+export { changeOf, describeChange, FIRST_REVISION, ownCause } from "./causes.ts";
+export { limitsOf } from "./listed.ts";
+export { type NoteContext, withNotes } from "./notes.ts";
+export { Revisions, whyIncomplete } from "./revisions.ts";

@@ -1,92 +1,61 @@
 import { expect, it } from "vitest";
 import { startConfigMapServer } from "../config-map-server.case.ts";
 import { parseControl } from "./control.ts";
-import { endAutomaticPin, retargetPin, writeAutomaticPin, writePin, writeResume } from "./control-writes.ts";
+import { writePin, writeResume } from "./control-writes.ts";
+import { missingFence } from "./fence-entries.ts";
 import { namesOf } from "./identity.ts";
-import { readOwn } from "./own-config-map.ts";
-import { verdictsOf } from "./rejections.ts";
+import { readOwn, writeOwn } from "./own-config-map.ts";
 
-async function fixture() {
+async function fixture(data: Record<string, string> = {}) {
   const { client } = await startConfigMapServer();
   const [names, { signal }] = [namesOf(""), new AbortController()];
-  const [term, request] = [
-    { client, signal },
-    { by: "admin", at: "2030-01-01T00:00:00Z", signal },
-  ];
-  const control = async () => parseControl(await readOwn(client, names.controlConfigMap, signal));
-  const pinOf = async (addon: string) => (await control()).pins!.find((each) => each.addon === addon)!;
+  const request = { by: "admin", at: "2030-01-01T00:00:00Z", signal };
+  await writeOwn(client, names.controlConfigMap, { data, manager: "test", signal });
+  const stored = async () => (await readOwn(client, names.controlConfigMap, signal))!;
   return {
-    verdicts: async () => {
-      const { rejected, resumed } = verdictsOf((await control()).rejected?.values());
-      return { rejected: [...new Set(rejected)].sort(), resumed };
-    },
-    reject: (addon: string, input: string) =>
-      writeAutomaticPin(term, names, { ...request, addon, revision: 1, inputs: [input], version: undefined }),
-    fix: async (addon: string) => endAutomaticPin(term, names, { ...request, pin: await pinOf(addon) }),
-    offer: async (addon: string, ...retried: string[]) =>
-      retargetPin(term, names, { pin: await pinOf(addon), retried }),
-    rollBack: (addon: string, aliases: string[]) =>
-      writePin(client, names, { ...request, addon, aliases, revision: 2 }),
-    resume: (addon: string) => writeResume(client, names, { ...request, addon }),
+    stored,
+    control: async () => parseControl(await stored()),
+    rollBack: (addon?: string) => writePin(client, names, { ...request, addon, revision: 2 }),
+    resume: (addon?: string, allowed: Record<string, string> = {}) =>
+      writeResume(client, names, { ...request, addon, allowed: new Map(Object.entries(allowed)) }),
   };
 }
 
-it.each(["db/", "renamed/"])("resume allows only the version in the source, under the name %s", async (name) => {
-  const { verdicts, reject, fix, offer, resume } = await fixture();
-  await reject("db/", "v2");
-  await fix("db/");
+it("a resumed version stays allowed after a later resume, also of another add-on", async () => {
+  const { control, resume } = await fixture();
 
-  await reject(name, "v3");
-  await offer(name, "v2");
-  await resume(name);
+  await resume("db/", { "db/": "v2" });
+  await resume("db/", { "db/": "v3" });
+  await resume("renamed/", { "renamed/": "v4" });
 
-  expect(await verdicts()).toEqual({ rejected: ["v3"], resumed: ["v2"] });
-  expect(await reject(name, "v2")).toBe(false);
+  expect([...(await control()).allowed].sort()).toEqual(["v2", "v3", "v4"]);
 });
 
-it.each(["db/", "renamed/"])("a version that was only offered is blocked again, under the name %s", async (name) => {
-  const { verdicts, reject, fix, offer } = await fixture();
-  await reject("db/", "v2");
-  await fix("db/");
+it("only the last 20 resumed versions of an add-on are kept", async () => {
+  const { control, resume } = await fixture();
 
-  await reject(name, "v3");
-  await offer(name, "v2");
-  await fix(name);
+  for (let at = 0; at <= 20; at++) await resume("db/", { "db/": `v${at}` });
 
-  expect(await verdicts()).toEqual({ rejected: ["v2", "v3"], resumed: [] });
+  expect([...(await control()).allowed]).toEqual(Array.from({ length: 20 }, (_, at) => `v${at + 1}`));
 });
 
-it.each(["db/", "renamed/"])("a resumed version stays allowed after a later rollback of %s", async (name) => {
-  const { verdicts, reject, fix, resume } = await fixture();
-  await reject("db/", "v2");
-  await resume("db/");
+it("the fence is no request, and neither a rollback nor a resume removes it", async () => {
+  const { control, stored, rollBack, resume } = await fixture({ ...missingFence({}) });
+  expect(await control()).toMatchObject({ invalid: [], suspended: undefined });
 
-  await reject(name, "v3");
-  await fix(name);
+  await rollBack();
+  await resume();
 
-  expect(await verdicts()).toEqual({ rejected: ["v3"], resumed: ["v2"] });
+  expect(missingFence((await stored()).data)).toEqual({});
+  expect((await control()).setPin).toBeUndefined();
 });
 
-it("a user's rollback under a former name keeps blocking what the automatic one rejected", async () => {
-  const { verdicts, reject, rollBack, offer, resume } = await fixture();
-  await reject("renamed/", "v2");
+it("a resume ends the suspension that the fence has replaced, and keeps the fence", async () => {
+  const { control, stored, resume } = await fixture({ ...missingFence({ "suspended.json": '{"revision":3}' }) });
+  expect((await control()).suspended?.revision).toBe(3);
 
-  await rollBack("db/", ["renamed/"]);
-  await offer("db/");
-  await resume("db/");
+  await resume();
 
-  expect(await verdicts()).toEqual({ rejected: ["v2"], resumed: [] });
-});
-
-it("two pins do not contend for a version that was rejected under a name which another add-on has now", async () => {
-  const { verdicts, reject, fix, offer } = await fixture();
-  await reject("db/", "v2");
-  await fix("db/");
-  await reject("db/", "other");
-  await reject("renamed/", "v3");
-
-  await offer("renamed/", "v2");
-  await offer("db/", "other");
-
-  expect(await verdicts()).toEqual({ rejected: ["v3"], resumed: ["v2", "other"] });
+  expect((await control()).suspended).toBeUndefined();
+  expect(missingFence((await stored()).data)).toEqual({});
 });

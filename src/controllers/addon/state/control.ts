@@ -2,7 +2,8 @@ import * as v from "valibot";
 import type { Clock } from "../../../async/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeReader, ReflectorEvent } from "../../../kube/index.ts";
-import { digestOf, type ObjectRef, refKey } from "../../../object/index.ts";
+import { type Digest, digestOf, type ObjectRef, refKey } from "../../../object/index.ts";
+import { withoutFence } from "./fence-entries.ts";
 import type { SetNames } from "./identity.ts";
 import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
 
@@ -20,6 +21,7 @@ export const CONTROL_KEYS = {
   addonPause: "pause-addon.",
   pin: "pin.",
   rejected: "rejected.",
+  allowed: "allowed.",
   retry: "retry.",
 } as const;
 
@@ -38,7 +40,7 @@ export interface Confirmed {
   readonly shown?: Readonly<Record<string, ShownList>>;
 }
 
-/** The requests to the leader from users and from automatic rollback. Times are milliseconds since the epoch. */
+/** The requests to the leader. Times are milliseconds since the epoch. */
 export interface Control {
   /** A user's confirmation of blocked prunes or changes. */
   readonly confirmation: (Authored & Confirmed) | undefined;
@@ -51,10 +53,12 @@ export interface Control {
    * revision is not applied.
    */
   readonly suspended?: Pin | undefined;
-  /** Who ended the last pin. */
-  readonly resumed: Authored | undefined;
+  /** Who ended the last pin, and the generation of the source at that time. */
+  readonly resumed: (Authored & { readonly generation?: number }) | undefined;
+  /** The contents that were rolled back automatically, and that `keelson resume` has allowed. */
+  readonly allowed: ReadonlySet<Digest>;
   readonly pauses: readonly Pause[];
-  /** The versions that were rolled back automatically, by add-on. */
+  /** The versions that an earlier release has rolled back automatically, by add-on. Only the importer reads them. */
   readonly rejected?: ReadonlyMap<string, Rejections>;
   /** The retry, refresh and adopt requests, by add-on. */
   readonly packages?: ReadonlyMap<string, PackageRequests>;
@@ -85,7 +89,7 @@ export interface EntrySubject {
   readonly target: PauseTarget | undefined;
 }
 
-/** An entry that cannot be parsed. Any add-on that the entry might apply to keeps its active version: see `decide`. */
+/** An entry that cannot be parsed. Any add-on that the entry might apply to keeps its active version. */
 export interface InvalidEntry extends EntrySubject {
   readonly message: string;
 }
@@ -117,8 +121,8 @@ export interface Pin extends Authored {
   readonly revision: number;
   readonly reason: string | undefined;
   /**
-   * The input digests of the add-on's rejected versions. Set only for an automatic rollback. That rollback ends once the
-   * source has a version that is not in this list.
+   * The input digests of the add-on's rejected versions. Set only for an automatic rollback, which the leader takes from
+   * the state. In the ConfigMap, such a pin and the fields below are from an earlier release, and only the importer reads them.
    */
   readonly rejected?: readonly string[];
   /**
@@ -147,15 +151,16 @@ export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
   readonly reason: string | undefined;
-  /** The keys of the objects that the folder or file declared when it was paused. Used to find the target after a rename. */
+  /** The keys of the objects that the folder or file declared when an earlier release paused it. */
   readonly objects?: readonly string[] | undefined;
   /** The other add-ons or files at that time. They cannot be the target's new name. */
   readonly others?: readonly string[] | undefined;
 }
 
-/** Reads the control ConfigMap. Pure. */
-export function parseControl(own: Pick<OwnConfigMap, "data" | "writers"> | undefined): Control {
-  if (own === undefined) return EMPTY_CONTROL;
+/** Reads the control ConfigMap, without the fence. Pure. */
+export function parseControl(stored: Pick<OwnConfigMap, "data" | "writers"> | undefined): Control {
+  if (stored === undefined) return EMPTY_CONTROL;
+  const own = withoutFence(stored);
   const invalid: InvalidEntry[] = [];
   const read = <T extends object>(key: string, schema: v.GenericSchema<unknown, T>): (T & Authored) | undefined => {
     const text = own.data[key];
@@ -191,7 +196,8 @@ export function parseControl(own: Pick<OwnConfigMap, "data" | "writers"> | undef
   return {
     confirmation: read(CONTROL_KEYS.confirmation, CONFIRMATION),
     setPin: read(CONTROL_KEYS.setPin, SET_PIN),
-    resumed: read(CONTROL_KEYS.resume, v.object({})),
+    resumed: read(CONTROL_KEYS.resume, v.object({ generation: v.exactOptional(v.number()) })),
+    allowed: new Set(readAll(CONTROL_KEYS.allowed, ALLOWED).flatMap(({ contents }) => contents)),
     pauses: [...readAll(CONTROL_KEYS.pause, PAUSE), ...readAll(CONTROL_KEYS.addonPause, PAUSE)],
     suspended: read(CONTROL_KEYS.suspended, SET_PIN),
     invalid,
@@ -209,6 +215,7 @@ export const EMPTY_CONTROL: Control = {
   confirmation: undefined,
   setPin: undefined,
   resumed: undefined,
+  allowed: new Set(),
   pauses: [],
   invalid: [],
 };
@@ -231,8 +238,8 @@ export function isAbout({ key, kind, target }: EntrySubject, wanted: PauseTarget
   return kind !== "other" && wanted.kind === "addon" && key === addonKey(kind, wanted.addon);
 }
 
-/** The key of an add-on's pin, rejections or retry. */
-export function addonKey(kind: "pin" | "rejected" | "retry", addon: string): string {
+/** The key of one of an add-on's entries. */
+export function addonKey(kind: "pin" | "rejected" | "allowed" | "retry", addon: string): string {
   return keyOf(CONTROL_KEYS[kind], [addon]);
 }
 
@@ -267,6 +274,7 @@ const WANTED: Readonly<Record<string, string>> = {
   adopt: 'has no "addon", or no "release"',
   suspended: NO_REVISION,
   rejected: 'has no "addon", or no list "rejected"',
+  allowed: 'has no list "contents"',
   pin: `${NO_REVISION}, or no "addon"`,
   pause: 'has no "object" or "file", or no valid time in "until"',
 };
@@ -291,6 +299,7 @@ const ADDON_PIN = v.object({
   objects: v.exactOptional(TEXTS),
   aliases: v.exactOptional(TEXTS),
 });
+const ALLOWED = v.object({ contents: TEXTS });
 const REJECTIONS = v.object({
   addon: v.string(),
   rejected: TEXTS,
