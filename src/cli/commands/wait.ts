@@ -346,8 +346,9 @@ function whyNotInSync(report: StatusReport): string {
  * even though all of the add-on's objects are in sync.
  */
 function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
-  const addon = addons.find(({ stage }) =>
-    ["hooks", "rendering", "taking-over", "paused", "orphaning"].includes(stage ?? ""),
+  const addon = addons.find(
+    ({ stage, asDeclared }) =>
+      !asDeclared && ["hooks", "rendering", "taking-over", "waiting", "paused", "orphaning"].includes(stage ?? ""),
   );
   return addon && `${addon.name} is ${addon.message ?? "being rendered"}`;
 }

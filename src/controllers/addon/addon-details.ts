@@ -1,11 +1,13 @@
 import type { HookEvent } from "../../history/index.ts";
-import { addonOf } from "../../manifest/index.ts";
 import { digestOf, groupVersionKindOf } from "../../object/index.ts";
 import { pendingChanges, valuesOfAddon } from "./addon-preview.ts";
-import type { PackageState } from "./install/package-view.ts";
-import { hooksOf, isSkipped, latestOf } from "./install/records.ts";
+import { type Addon, type HookPhase, renderOf } from "./core/index.ts";
+import type { SetView } from "./cycle/view.ts";
+import { hooksOf } from "./install/hooks.ts";
+import { cachedRender, lastRender } from "./install/stored-render.ts";
 import type { SetParts } from "./parts.ts";
 import type { AddonDetails, HookReport } from "./status/addon-details.ts";
+import { eventOf } from "./stored/rendered.ts";
 
 const EVENTS: readonly HookEvent[] = [
   "pre-install",
@@ -18,38 +20,43 @@ const EVENTS: readonly HookEvent[] = [
 
 /** Returns the details of one add-on from in-memory state. */
 export function addonDetails(parts: SetParts, addon: string): AddonDetails {
-  const { packages, pipeline } = parts;
-  const state = packages.states.find(({ record }) => record.name === addon);
-  const found = state?.situation.found;
+  const { packages, pipeline, cycle } = parts;
+  const [found, record] = [packages.foundOf(addon), cycle.state.addons.get(addon)];
   return {
     descriptor: found?.kind === "valid" ? found.descriptor : undefined,
-    hooks: state === undefined ? [] : EVENTS.flatMap((event) => hookReports(state, event)),
+    hooks: record === undefined ? [] : hookReports(cycle, record),
     overrides: pipeline.overridesOf(addon),
     values: () => valuesOfAddon(parts, addon),
     pending: () => pendingChanges(parts, addon),
-    dependencies: pipeline.current?.rules.dependencies ?? [],
+    dependencies: cycle.source?.rules.dependencies ?? [],
   };
 }
 
 /** See `AddonView.sourceDigest`. */
-export function digestOfSource({ pipeline }: SetParts, addon: string | undefined): string {
-  const { packages = [], addons } = pipeline.current ?? {};
-  const isMeant = (name: string): boolean => addon === undefined || name === addon;
-  return digestOf([
-    packages.flatMap(({ name, input }) => (isMeant(name) ? input : [])),
-    addons?.input.declared.flatMap(({ manifest }) => (isMeant(addonOf(manifest)) ? manifest.digest : [])) ?? [],
-  ]);
+export function digestOfSource({ cycle: { state } }: SetParts, addon: string | undefined): string {
+  const meant = addon === undefined ? [...state.addons.values()] : [state.addons.get(addon)];
+  return digestOf(meant.flatMap((each) => (each?.source ? [each.source.digest, each.source.overrides] : [])));
 }
 
-function hookReports({ record, error }: PackageState, event: HookEvent): readonly HookReport[] {
-  const [render, run] = [latestOf(record), record.run];
-  if (isSkipped(render, event)) return [];
-  return hooksOf(render, event).map((hook, at) => {
-    const { group, kind } = groupVersionKindOf(hook);
-    const object = { group, kind, namespace: hook.namespace ?? render?.namespace ?? "", name: hook.name };
-    if (run?.event !== event) return { object, event, state: "idle" };
-    if (at !== run.done) return { object, event, state: at < run.done ? "succeeded" : "pending" };
-    const failure = error ?? run.failure?.message;
-    return { object, event, state: failure ? "failed" : "running", failure, retryAt: run.failure?.retryAt };
-  });
+/** The hooks of the add-on's newest render. */
+function hookReports({ bodies }: SetView, addon: Addon): readonly HookReport[] {
+  const stored = renderOf(addon, addon.next) ?? lastRender(addon);
+  const render = cachedRender(stored, bodies);
+  if (stored === undefined || render === undefined || addon.settings.skipsHooks) return [];
+  const attempt = addon.attempt?.render === stored.id ? addon.attempt : undefined;
+  const isOpen = (phase: HookPhase): boolean => stored.hooksDone[phase] < stored.hooks[phase];
+  const running = attempt && isOpen(attempt.phase) ? attempt : undefined;
+  const events = EVENTS.filter((event) => addon.settings.mode !== "EnsureExists" || !event.endsWith("-upgrade"));
+  return events.flatMap((event) =>
+    hooksOf(render, event).map((hook, at): HookReport => {
+      const { group, kind } = groupVersionKindOf(hook);
+      const object = { group, kind, namespace: hook.namespace ?? render.namespace, name: hook.name };
+      if (running === undefined || eventOf(running.phase, stored.isUpgrade) !== event)
+        return { object, event, state: "idle" };
+      const done = stored.hooksDone[running.phase];
+      if (at !== done) return { object, event, state: at < done ? "succeeded" : "pending" };
+      const { message, retryAt } = running.failure ?? {};
+      return { object, event, state: message ? "failed" : "running", failure: message, retryAt };
+    }),
+  );
 }

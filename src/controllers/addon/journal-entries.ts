@@ -93,8 +93,13 @@ export function pinEntry(change: PinChange, at: number): Entry {
   if (change.kind === "resumed")
     return { at, action: "resume", cause: `${cause}, from revision ${change.pin.revision}`, result: "accepted" };
   if (change.kind === "pinned") return { at, action: "rollback", cause, result: "accepted" };
-  const { code, message } = change.error;
-  return { at, action: "rollback", cause, result: "refused", error: { code, message } };
+  return {
+    at,
+    action: "rollback",
+    cause,
+    result: "refused",
+    error: { code: "Refused", message: change.error.message },
+  };
 }
 
 /** The entry for the start or end of a pause. Pure. */

@@ -1,18 +1,23 @@
 import type { Clock } from "../../async/index.ts";
 import { overridesName } from "../../history/index.ts";
-import { delayedAddons } from "./health/addon-rows.ts";
-import { isRemoval } from "./install/records.ts";
+import { digestOf } from "../../object/index.ts";
+import type { SetView } from "./cycle/view.ts";
 import type { SetParts } from "./parts.ts";
-import { artifactReport } from "./revisions/artifacts.ts";
 import type { SetOptions } from "./set-options.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
+import { versionReport } from "./status/addon-versions.ts";
 import type { ChangeMemory } from "./status/change-memory.ts";
-import { loadedPinReport, pauseReport, pinReport } from "./status/control-reports.ts";
+import { pauseReport, pinReport, pinReports, refusalOf, resumeCommand } from "./status/control-reports.ts";
 import { pruneSettingsReport } from "./status/prune-settings.ts";
+import { artifactReport, catchingUp, isCatchingUp, lagOf, newestRevision } from "./status/source-state.ts";
+import { type Stages, stagesOf } from "./status/stages.ts";
 import { type StatusInput, statusReport } from "./status/status.ts";
 import { overridesReport } from "./status/status-overrides.ts";
 import type { HeldChangeReport, LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { sourceReports } from "./status/status-sources.ts";
+import { pausedEdits } from "./status/waiting.ts";
+
+const SHORT_DIGEST = 12;
 
 /** The inputs of a status report that do not come from `SetParts`. */
 export interface LoopStatusContext
@@ -30,87 +35,97 @@ export function loopStatus(
   parts: SetParts,
   { leader, memory, clock, journal, ...context }: LoopStatusContext,
 ): StatusReport {
-  const { engine, pipeline, versions, records } = parts;
-  const { suspended } = records.control;
-  const { stage, reason } = versions.decisions.of();
+  const { engine, pipeline, cycle, health } = parts;
+  const { source, control } = cycle;
+  const [stages, { hold, pins = [] }, isAhead] = [stagesOf(parts), pinsOf(parts), isCatchingUp(cycle)];
+  const [lag, advice] = [lagOf(cycle), cycle.nodesAhead.length > 0 && parts.nodes?.adviceFor(cycle.nodesAhead)];
   const report = statusReport({
     ...context,
-    ...pinsOf(parts),
-    overview: { known: engine, memory, leader, monotonic: clock.monotonic(), network: parts.network },
-    addons: pipeline.current?.addons,
-    snapshot: pipeline.current?.snapshot,
-    packages: pipeline.current?.packages,
-    decisions: versions.decisions,
-    moves: versions.enforced?.moves,
-    delayed: delayedAddons(engine.desired),
-    dependencies: parts.dependencies.reports,
-    upgrades: parts.rollback.reports,
-    warnings: [...parts.stuckPods.warnings, ...parts.rollback.warnings, ...parts.failedRollbacks.warnings],
-    suspended: suspended && pinReport(suspended),
+    hold,
+    pins,
+    overview: { known: engine, memory, leader, monotonic: clock.monotonic(), network: health.network },
+    addons: source?.addons,
+    snapshot: source?.snapshot,
+    packages: parts.packages.views,
+    stages,
+    delayed: new Set(health.dependencies.flatMap(({ addon, object }) => (object === undefined ? [] : addon))),
+    pausedEdits: pausedEdits(cycle),
+    isCatchingUp: isAhead,
+    edited: isAhead ? catchingUp(cycle) : [],
+    recordOf: (addon, of) => ({ ...versionReport(cycle, addon, of), ...errorDigestOf(cycle, addon) }),
+    dependencies: health.dependencies,
+    upgrades: health.upgrades,
+    warnings: health.warnings,
+    suspended: control.suspended && pinReport(control.suspended),
     now: clock.now(),
-    revision: parts.revisions?.newest,
-    appliedBefore: parts.revisions?.appliedBefore,
+    revision: newestRevision(cycle),
     pauses: parts.pauses.current.map(pauseReport),
-    changingFile: parts.evidence.changingFile(),
-    errors: [...errorsOf(parts), ...failedDeleteHooks(parts)],
+    changingFile: parts.changingFile(),
+    errors: [...errorsOf(parts, stages), ...failedDeleteHooks(parts)],
     heldChanges: heldChangesOf(parts),
-    lag: stage === "lagging" ? reason : undefined,
-    awaitsFiles: stage === "lagging" && parts.lag.isChanging,
-    knownEditOf: parts.lag.lag && ((addon) => memory.storedEditOf(addon)),
+    lag: advice ? `${lag}; ${advice}` : lag,
   });
   const { environment, digest } = pipeline.stored;
+  const sources = sourceReports(source?.snapshot, context.set);
   return {
     ...report,
+    generation: cycle.state.generation,
     environment,
-    sources: sourceReports(versions.enforced?.directory.snapshot, context.set),
+    // `keelson wait` takes a digest to mean that the rest of the status is about those files.
+    sources: isAhead ? sources.map(({ digest: _, ...rest }) => rest) : sources,
     ...(leader && { prune: pruneSettingsReport(context.prune) }),
     ...(leader && context.rollbackAfterMs ? { rollbackAfterMs: context.rollbackAfterMs } : {}),
     ...(journal !== undefined && { journal }),
-    ...overridesReport(pipeline.current, digest),
-    ...artifactReport(versions.enforced, records.pins),
+    ...overridesReport(source, digest),
+    ...artifactReport(cycle, hold === undefined ? pins : [hold, ...pins]),
   };
 }
 
+function errorDigestOf({ state }: SetView, addon: string): { readonly errorDigest?: string } {
+  const { plain, error } = state.addons.get(addon)?.source ?? {};
+  return plain && error !== undefined ? { errorDigest: digestOf([error]).slice(-SHORT_DIGEST) } : {};
+}
+
 /** The pins that take effect, as status, plan and `apply` report them. */
-export function pinsOf({ records, versions, pipeline }: SetParts): Pick<StatusReport, "hold" | "pins"> {
-  const reports = [...records.pins]
-    .filter(([addon]) => versions.decisions.of(addon).action !== "unpin")
-    .map(([, pin]) => loadedPinReport(pin, pipeline.current, versions.enforced?.moves));
-  const [hold, pins] = [
-    reports.find(({ addon }) => addon === undefined),
-    reports.filter(({ addon }) => addon !== undefined),
-  ];
-  return { ...(hold && { hold }), ...(pins.length > 0 && { pins }) };
+export function pinsOf({ cycle }: SetParts): Pick<StatusReport, "hold" | "pins"> {
+  return pinReports(cycle);
 }
 
 /** The errors that are not caused by a particular file. */
-export function errorsOf({ records, versions, applySet, names, pipeline }: SetParts): readonly string[] {
-  const decided = [...versions.decisions.all.values()].flatMap(({ stage, reason }) =>
-    stage === "control-error" ? (reason ?? []) : [],
-  );
-  const others = records.control.invalid
+export function errorsOf(parts: SetParts, stages: Stages = stagesOf(parts)): readonly string[] {
+  const { cycle, applySet, names, pipeline } = parts;
+  const decided = [...stages.values()].flatMap(({ stage, reason }) => (stage === "control-error" && reason) || []);
+  const others = cycle.control.invalid
     .filter(({ message }) => !decided.some((reason) => reason.includes(message)))
     .map(
       ({ message }) =>
         `the control entry ${message}: correct or remove it in ConfigMap ${SYSTEM_NAMESPACE}/${names.controlConfigMap}`,
     );
-  return [...new Set([applySet?.problem ?? [], pipeline.stored.error ?? [], decided, others].flat())];
+  const own = [cycle.error, applySet?.problem, pipeline.stored.error].flatMap((error) => error ?? []);
+  return [...new Set([...own, ...decided, ...strayPins(cycle), ...others])];
+}
+
+/** The pins of add-ons that the state does not have. */
+function strayPins(view: SetView): readonly string[] {
+  return (view.control.pins ?? []).flatMap((pin) =>
+    view.isLoaded && pin.addon !== undefined && !view.state.addons.has(pin.addon)
+      ? `${refusalOf(view, pin, pin.addon)}: to remove the pin by ${pin.by}, run ${resumeCommand(pin)}`
+      : [],
+  );
 }
 
 /** The failed delete hooks of removed packages. Such a package has no file at which to report them. */
-function failedDeleteHooks({ packages }: SetParts): readonly string[] {
-  // Return early if possible: this runs for every status report, and `packages.states` recomputes every package's state.
-  if (packages.removed.length === 0) return [];
-  return packages.states.flatMap(({ record: { name, run }, situation }) =>
-    situation.found === undefined && isRemoval(run) && run?.failure !== undefined
-      ? `package ${name} is not uninstalled yet: ${run.failure.message}; to run it again now: keelson retry ${name}`
+function failedDeleteHooks({ cycle }: SetParts): readonly string[] {
+  return [...cycle.state.addons].flatMap(([name, { source, attempt }]) =>
+    source === undefined && attempt?.failure !== undefined && attempt.phase.endsWith("-delete")
+      ? `package ${name} is not uninstalled yet: ${attempt.failure.message}; to run it again now: keelson retry ${name}`
       : [],
   );
 }
 
 /** The changes that need a confirmation but that the engine does not track: the removal of all overrides. */
-export function heldChangesOf({ pipeline, names }: SetParts): readonly HeldChangeReport[] {
-  const held = pipeline.current?.heldOverrides;
+export function heldChangesOf({ cycle, names }: SetParts): readonly HeldChangeReport[] {
+  const held = cycle.source?.heldOverrides;
   const object = { group: "", kind: "Secret", namespace: SYSTEM_NAMESPACE, name: overridesName(names.set) };
   return held === undefined ? [] : [{ object, ...held }];
 }

@@ -125,11 +125,11 @@ function upgrades({ addon, own }: CauseInput): readonly Cause[] {
 }
 
 const STAGE_TITLES: Readonly<Record<string, string>> = {
-  "control-error": "A control entry is invalid, so the active version stays",
+  "control-error": "A pin or control entry cannot be applied, so the active version stays",
   lagging: "This node has older files than the cluster",
   "rolled-back": "The upgrade was rolled back",
   "taking-over": "Its objects still belong to another manager",
-  waiting: "It waits for a dependency",
+  waiting: "It waits for another add-on",
   paused: "Its upgrade waits for the end of the pause",
   orphaning: "Its objects are being orphaned",
   rendering: "It is being rendered",

@@ -47,8 +47,6 @@ export interface PermissionsInput {
   readonly hasDependencies?: boolean;
   /** Whether Keelson stores a copy of the overrides (local patches to add-ons) in the cluster. */
   readonly hasOverrides?: boolean;
-  /** Whether Keelson records in the cluster which environment (named group of overrides) is selected. */
-  readonly hasEnvironment?: boolean;
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
   readonly election: "follow" | "lease" | "always";
@@ -166,21 +164,9 @@ function logPermissions(set: string, namespace: string): readonly Permission[] {
   ];
 }
 
-/**
- * Permissions for automatic rollback. Keelson lists nodes to check that at least one is ready. To roll back, it pins an
- * earlier revision and records the pin in its control ConfigMap.
- */
-function rollbackPermissions({ rollsBack, set }: PermissionsInput): readonly Permission[] {
-  if (rollsBack !== true) return [];
-  return [
-    ...permissionsTo(NODES, "", ["list"]),
-    ...permissionsTo(
-      { group: "", resource: "configmaps" },
-      SYSTEM_NAMESPACE,
-      ["patch"],
-      [namesOf(set).controlConfigMap],
-    ),
-  ];
+/** Before an automatic rollback, Keelson lists nodes to check that at least one is ready. */
+function rollbackPermissions({ rollsBack }: PermissionsInput): readonly Permission[] {
+  return rollsBack === true ? permissionsTo(NODES, "", ["list"]) : [];
 }
 
 async function chartPermissions(
@@ -218,13 +204,9 @@ function permissionsTo(
   return verbs.map((verb) => ({ namespace, group, resource, verb, names }));
 }
 
-function overridePermissions({ set, hasOverrides, hasEnvironment }: PermissionsInput): readonly Permission[] {
+function overridePermissions({ set, hasOverrides }: PermissionsInput): readonly Permission[] {
   const verbs = hasOverrides === true ? ["get", "create", "patch"] : [];
-  const control = hasEnvironment === true ? ["patch"] : [];
-  return [
-    ...permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]),
-    ...permissionsTo({ group: "", resource: "configmaps" }, SYSTEM_NAMESPACE, control, [namesOf(set).controlConfigMap]),
-  ];
+  return permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]);
 }
 
 function valuesPermissions({ valuesFrom = [] }: PermissionsInput): readonly Permission[] {
@@ -278,7 +260,8 @@ function ownPermissions({
       : permissionsTo({ group: "", resource: "secrets" }, revisionNamespace, ofHistory)),
     ...permissionsTo({ group: "", resource: "serviceaccounts" }, KUBE_SYSTEM, ["get"], ["default"]),
     ...permissionsTo(configMaps, at, ["get", "patch"], [statusConfigMap]),
-    ...permissionsTo(configMaps, at, ["get"], [controlConfigMap]),
+    // The daemon writes the environment, the actions of dashboard users, and the entries that stop earlier releases.
+    ...permissionsTo(configMaps, at, ["get", "patch"], [controlConfigMap]),
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
     ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
     ...permissionsTo(configMaps, at, ["create"]),
@@ -290,8 +273,6 @@ function ownPermissions({
     ...eventPermissions(at),
     ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
     ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    // The daemon records a dashboard user's action, such as a pause, by patching the control ConfigMap.
-    ...(isExposed ? permissionsTo(configMaps, at, ["patch"], [controlConfigMap]) : []),
     ...(isExposed ? permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
     ...(isExposed
       ? permissionsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"])

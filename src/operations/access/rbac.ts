@@ -73,7 +73,6 @@ async function report(
     hasDependencies: rules.dependencies.length > 0,
     valuesFrom: packages.flatMap(({ valuesFrom = [] }) => valuesFrom),
     hasOverrides: settings.overrides.length > 0 || snapshot.environments !== undefined,
-    hasEnvironment: (settings.environment ?? snapshot.environments) !== undefined,
     election: settings.leaderElect,
     isExposed: settings.httpRequireToken || isExposed(settings.httpAddress),
     revisionNamespace: settings.revisions === 0 ? undefined : settings.revisionNamespace,

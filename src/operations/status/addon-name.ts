@@ -20,15 +20,6 @@ export function findAddon(text: string, names: Iterable<string>): string | undef
   });
 }
 
-/**
- * Like {@link findAddon}, for add-ons that have had several names each. `web` is not ambiguous if one add-on was both `web/`
- * and `web.yaml`.
- */
-export function findByAnyName(text: string, addons: readonly (readonly string[])[]): string | undefined {
-  const matches = addons.flatMap((names) => matchingAddons(text, new Set(names)).slice(0, 1));
-  return findAddon(text, matches);
-}
-
 /** Like {@link findAddon}, but throws `NotFound` if nothing matches. `place` tells the user where we searched. */
 export function requireAddon(text: string, names: readonly string[], place: string): string {
   const found = findAddon(text, names);

@@ -27,15 +27,11 @@ export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: 
 
 /**
  * Translates the add-on name that a user typed to the name in the status. The two differ if a rollback pins the add-on and
- * it was renamed in the source, because the status then still uses the former name.
+ * it was renamed in the source, because the status of an earlier release then has only the former name.
  */
 export function listedName(report: StatusReport | undefined, text: string): string {
-  return report === undefined || findAddon(text, addonsIn(report)) !== undefined ? text : pinnedName(report, text);
-}
-
-/** Like {@link listedName}, even if the status also lists the new name, for objects that wait for their prune. */
-export function pinnedName(report: StatusReport | undefined, text: string): string {
-  return report?.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
+  if (report === undefined || findAddon(text, addonsIn(report)) !== undefined) return text;
+  return report.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
 }
 
 /** Filters the held prunes to one add-on, with a digest that confirms only that add-on's deletions. */

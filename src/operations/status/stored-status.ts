@@ -6,6 +6,7 @@ import {
   namesOf,
   readOwn,
   STATUS_KEY,
+  withFenceExplained,
   withGroupedAddons,
 } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
@@ -59,7 +60,7 @@ export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatu
 /** Parses a status of any release. Keelson's first release wrote neither `asDeclared` nor `healthy`. */
 export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
   try {
-    const report = withGroupedAddons(JSON.parse(text) as StatusReport);
+    const report = withFenceExplained(withGroupedAddons(JSON.parse(text) as StatusReport));
     const {
       asDeclared = report.phase === "converged",
       healthy = (report.files ?? []).every(({ ready, objects }) => ready === objects),

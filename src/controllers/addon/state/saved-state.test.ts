@@ -2,7 +2,7 @@ import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { decodeState, encodeState, type SavedState, savedStateOf } from "./saved-state.ts";
 
-const state: SavedState & { readonly source: object } = {
+const state: SavedState = {
   missing: {
     broken: ["a.yaml@1"],
     wasEmpty: false,
@@ -11,14 +11,6 @@ const state: SavedState & { readonly source: object } = {
   kinds: ["Deployment.apps"],
   confirmed: ["uid-1"],
   finished: [{ key: "Job.batch/default/migrate", digest: "v1:1", expires: 0 }],
-  source: {
-    source: "/addons (default)",
-    set: 7,
-    known: 7,
-    since: { "blank a.yaml": 3 },
-    mounts: ["site"],
-    left: [["a.yaml", 2, ["ConfigMap/default/a"]]],
-  },
 };
 
 const packed = (value: unknown): string => gzipSync(JSON.stringify(value)).toString("base64");
@@ -44,12 +36,12 @@ describe("the encoded engine state", () => {
 
   it("marks the removed objects as unknown if there are too many to store", () => {
     const keys = Array.from({ length: 60_000 }, (_, at) => `Deployment.apps/${Math.sin(at)}/${Math.cos(at)}`);
-    const { source } = state;
+    const missing = keys.map((key) => ({ key, knownBroken: [], sinceEmpty: false }));
 
-    const text = encodeState({ ...state, source: { ...source, left: [["a.yaml", 2, keys]] } });
+    const text = encodeState({ ...state, isSearched: true, missing: { ...state.missing, missing } });
 
     expect(text.length).toBeLessThan(1_000);
-    expect(decodeState(text)?.source).toEqual({ ...source, known: -1, left: [] });
+    expect(decodeState(text)).toMatchObject({ isSearched: false, missing: { missing: [] } });
   });
 
   it.each([
@@ -63,8 +55,7 @@ describe("the encoded engine state", () => {
     { name: "a missing part", text: packed({ ...state, kinds: undefined }) },
     { name: "kinds that are no texts", text: packed({ ...state, kinds: [1] }) },
     { name: "confirmed that is no list", text: packed({ ...state, confirmed: "uid" }) },
-    { name: "a source without its name", text: packed({ ...state, source: { ...state.source, source: 1 } }) },
-    { name: "a source with a damaged list", text: packed({ ...state, source: { ...state.source, left: [["a"]] } }) },
+    { name: "a damaged timer", text: packed({ ...state, upgrades: [{ addon: "a" }] }) },
     { name: "a finished Job without its time", text: packed({ ...state, finished: [{ key: "a", digest: "v1:1" }] }) },
     { name: "no wasEmpty", text: packed({ ...state, missing: { broken: [], missing: [] } }) },
     {
@@ -75,8 +66,8 @@ describe("the encoded engine state", () => {
     expect(decodeState(text)).toBeUndefined();
   });
 
-  it("ignores parts that a later version may add", () => {
-    expect(decodeState(packed({ ...state, later: 1 }))).toMatchObject(state);
+  it("ignores the parts of earlier and later releases", () => {
+    expect(decodeState(packed({ ...state, later: 1, source: { set: 7 }, healthy: [] }))).toMatchObject(state);
   });
 
   it("does not unpack more than it could have written", () => {

@@ -33,7 +33,7 @@ export function groupedAddons(addons: readonly AddonStatus[], bytes: number): re
 }
 
 /** Decodes one of `AddonGroup.addons`. */
-export function decodeEntry(entry: string): Pick<AddonStatus, "name" | "objects" | "converged" | "ready"> {
+function decodeEntry(entry: string): Pick<AddonStatus, "name" | "objects" | "converged" | "ready"> {
   const [objects, converged, ready, ...name] = entry.split(" ");
   return { name: name.join(" "), objects: Number(objects), converged: Number(converged), ready: Number(ready) };
 }

@@ -2,7 +2,6 @@ import type { Change } from "../../../engine/index.ts";
 import { canonicalJson, compareText, isJsonObject, type JsonObject } from "../../../object/index.ts";
 import { latestReverted, revertedBy } from "./reverted-drift.ts";
 import type { ChangeNote, RevertedDrift, StatusReport } from "./status-reports.ts";
-import { type UnappliedEdit, unappliedEditsIn } from "./unapplied-edits.ts";
 
 /** The last change and the last reverted drift among one file's objects. */
 export interface Noted {
@@ -20,14 +19,12 @@ export class ChangeMemory {
   #all: Noted = NOTHING;
   #reverted: readonly RevertedDrift[] = [];
   #recent: readonly ChangeNote[] = [];
-  #edits: ReadonlyMap<string, UnappliedEdit> = new Map();
 
   /** Merges in the changes from a stored status (JSON), unless newer ones are known. A damaged status is ignored. */
   restore(text: string | undefined): void {
     const before = parsed(text);
     this.#all = merged(noted(before), this.#all);
     const { files, reverted, recent } = before;
-    this.#edits = unappliedEditsIn(before);
     const notes = [...(Array.isArray(recent) ? recent.filter(isNote) : []), ...this.#recent];
     const distinct = new Map(notes.map((note) => [canonicalJson({ ...note }), note]));
     this.#recent = [...distinct.values()].sort((a, b) => compareText(a.at, b.at)).slice(-MAX_RECENT);
@@ -65,11 +62,6 @@ export class ChangeMemory {
 
   of(file: string): Noted {
     return this.#files.get(file) ?? NOTHING;
-  }
-
-  /** The add-on's edit that was not applied, according to the stored status. */
-  storedEditOf(addon: string): UnappliedEdit | undefined {
-    return this.#edits.get(addon);
   }
 
   /** Forgets all files except these. */

@@ -1,10 +1,8 @@
 // Describes pinned revisions and paused reconciliation for `keelson status`, `plan` and `history`. Pure.
-import { addonOf } from "../../../manifest/index.ts";
-import type { AddonSnapshot } from "../candidates/pipeline.ts";
-import { namedTarget, type Pause, type Pin } from "../state/control.ts";
-import type { Moves } from "../versions/coverage.ts";
-import type { LoadedPin } from "../versions/records.ts";
-import type { PauseReport, PinReport } from "./status-reports.ts";
+import { isRejected, named, pinOf, type Situation, wantedContent } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import { type Control, namedTarget, type Pause, type Pin } from "../state/control.ts";
+import type { PauseReport, PinReport, StatusReport } from "./status-reports.ts";
 import { waitingReport } from "./waiting.ts";
 
 /** Describes a pinned revision for the status. */
@@ -19,30 +17,53 @@ export function pinReport({ addon, revision, by, at, reason, rejected }: Pin): P
   };
 }
 
-/** Describes a pinned revision, including the source changes that will be applied when it is unpinned. */
-export function loadedPinReport(
-  { pin, revision, error }: LoadedPin,
-  directory: AddonSnapshot | undefined,
-  moves?: Moves,
-): PinReport {
-  if (error !== undefined) return { ...pinReport(pin), refused: error.message };
-  if (directory === undefined) return pinReport(pin);
-  // Find the charts whose files were reverted to those of the pinned revision. Such a chart keeps that revision's render
-  // when the pin ends, so do not report its newer render as a pending change.
-  const reverted = directory.packages.flatMap(({ name, keys, renderId }) => {
-    const isPinnedRender = renderId === revision.renders?.[name] && keys?.rendered === keys?.files;
-    return keys?.files !== undefined && keys.files === revision.inputs?.[name] && !isPinnedRender ? name : [];
-  });
-  const isOwn = (each: Parameters<typeof waitingReport>[0][number]): boolean =>
-    !reverted.includes(addonOf(each.manifest)) &&
-    (pin.addon === undefined || (moves?.get(each) ?? { addon: addonOf(each.manifest) }).addon === pin.addon);
-  const waiting = waitingReport(directory.addons.input.declared.filter(isOwn), revision.contents.filter(isOwn));
-  const packages = directory.packages
-    .filter(
-      ({ name, input, rendered }) => name === (pin.addon ?? name) && input !== rendered && !reverted.includes(name),
-    )
-    .map(({ name }) => name);
-  return { ...pinReport(pin), waiting: packages.length === 0 ? waiting : { ...waiting, packages } };
+/** The user's pin that applies to an add-on. */
+export function userPinOf({ pins = [], setPin }: Control, addon: string): Pin | undefined {
+  return pins.find((pin) => pin.addon === addon) ?? setPin;
+}
+
+/** The command that ends a pin. */
+export function resumeCommand({ addon }: Pick<Pin, "addon">): string {
+  return addon === undefined ? "keelson resume" : `keelson resume ${addon}`;
+}
+
+/** An add-on whose files were rolled back automatically is shown as pinned, unless a user has pinned it. */
+export function automaticPinOf(situation: Situation, addon: string): Pin | undefined {
+  const subject = named(situation.state, addon);
+  if (subject === undefined || pinOf(situation, addon) !== undefined || !isRejected(situation, subject))
+    return undefined;
+  const { revision = 0, restores = revision, automatic } = subject.addon.history.at(-1) ?? {};
+  const { at, reason } = automatic ?? { at: 0, reason: "this version was rolled back before" };
+  return { addon, revision: restores, by: "Keelson", at, reason, rejected: [wantedContent(situation, subject) ?? ""] };
+}
+
+/** See {@link automaticPinOf}. */
+export function automaticPins(situation: Situation): readonly Pin[] {
+  return [...situation.state.addons.keys()].flatMap((name) => automaticPinOf(situation, name) ?? []);
+}
+
+/** Why a pin has no effect on an add-on. Undefined if it has. */
+export function refusalOf(view: SetView, { revision }: Pin, addon: string): string | undefined {
+  const kind = view.choiceOf(addon)?.reason.kind;
+  if (kind === undefined) return `revision ${revision} has no add-on ${addon}`;
+  if (kind === "pin-expired") return `revision ${revision} is not stored any more`;
+  return kind === "pin-refused"
+    ? `it would replace a generated value of ${addon}, such as a password, by one that the live object has never had`
+    : undefined;
+}
+
+/** The pins of the set and of single add-ons, with the changes that wait for their end. */
+export function pinReports(view: SetView): Pick<StatusReport, "hold" | "pins"> {
+  const { control, state, situation } = view;
+  const described = (pin: Pin, addons = [pin.addon ?? ""]): PinReport => {
+    if (!view.isLoaded) return pinReport(pin);
+    const [refused] = addons.flatMap((addon) => refusalOf(view, pin, addon) ?? []);
+    return { ...pinReport(pin), ...(refused ? { refused } : { waiting: waitingReport(view, addons, pin.revision) }) };
+  };
+  const others = [...state.addons.keys()].filter((name) => !situation.requests.pins.has(name));
+  const hold = control.setPin && described(control.setPin, others);
+  const pins = [...(control.pins ?? []), ...automaticPins(situation)].map((pin) => described(pin));
+  return { ...(hold && { hold }), ...(pins.length > 0 && { pins }) };
 }
 
 /** Describes a reconciliation pause for the status. */

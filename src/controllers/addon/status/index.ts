@@ -4,13 +4,13 @@
  * Builds the status report and writes it to the status ConfigMap. It also produces the log lines, Events and metric
  * values, and explains why deletions are blocked.
  *
- * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates`, `versions`, `health`, `install`
- * and `revisions`.
+ * Within `controllers/addon`, it may import every folder except `control`.
  */
 
 export type { AddonDetails } from "./addon-details.ts";
 export { withGroupedAddons } from "./addon-groups.ts";
-export { pauseReport, pinReport } from "./control-reports.ts";
+export { automaticPinOf, automaticPins, pauseReport, pinReport } from "./control-reports.ts";
+export { withFenceExplained } from "./fenced-leader.ts";
 export { heldDigest, heldReport } from "./held.ts";
 export {
   type Covered,
@@ -33,6 +33,8 @@ export {
   sizeOf,
 } from "./held-explanation.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
+export { activeArtifact, lagOf, newestRevision } from "./source-state.ts";
+export { type Stage, stagesOf } from "./stages.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
 export { mistypedAddons } from "./status-addons.ts";
 export { byUrgency } from "./status-files.ts";

@@ -2,11 +2,10 @@ import type { DesiredSet, EngineMetrics } from "../../../engine/index.ts";
 import type { JournalState } from "../../../history/index.ts";
 import type { LeaderState } from "../../../leader-election/index.ts";
 import type { ControllerMetrics, HistoryMetrics } from "../../../metrics/index.ts";
-import type { AddonSnapshot } from "../candidates/pipeline.ts";
-import { activeArtifact } from "../revisions/artifacts.ts";
-import type { Decisions } from "../versions/decide.ts";
-import { activeChart } from "../versions/desired.ts";
-import type { AddonRecords } from "../versions/records.ts";
+import { activeChart } from "./addon-versions.ts";
+import { automaticPins } from "./control-reports.ts";
+import { activeArtifact, newestRevision } from "./source-state.ts";
+import type { StageParts } from "./stages.ts";
 import { problemReports } from "./status.ts";
 
 /** The metrics before the engine exists. */
@@ -28,13 +27,11 @@ const NOTHING_YET: EngineMetrics = {
 };
 
 /** The parts of the controller that metrics are read from. */
-export interface CountedParts {
+export interface CountedParts extends StageParts {
   readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; metricValues(): EngineMetrics };
-  readonly revisions: { readonly newest: number | undefined; readonly made: number } | undefined;
-  readonly records: Pick<AddonRecords, "pins">;
-  readonly versions: { readonly decisions: Decisions };
-  readonly pipeline: { readonly current: AddonSnapshot | undefined };
-  readonly dependencies: { readonly reports: readonly { readonly addon: string }[] };
+  /** The number of revisions that this process has stored. */
+  readonly revisionsMade: number;
+  readonly health: { readonly dependencies: readonly { readonly addon: string }[] };
   readonly pauses: { readonly current: readonly unknown[] };
 }
 
@@ -47,36 +44,37 @@ export function controllerMetrics(of: {
   readonly journal: JournalState | undefined;
 }): ControllerMetrics {
   const { parts, errors, leader, journal } = of;
-  const directory = parts?.pipeline.current;
   // Leave unavailable kinds out of the problem count, because they have their own metric.
   const withoutKinds = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
   return {
     controller: "addon",
     isLeading: leader.kind === "leading",
     ...(parts?.engine.metricValues() ?? NOTHING_YET),
-    problems: problemReports(directory?.snapshot, withoutKinds, errors).length,
-    // Only the leader reports these metrics. A follower does not see rendered manifests that were stored after it started.
-    ...(leader.kind === "leading" &&
-      parts && {
-        packages: directory?.packages.map((each) => ({
-          ...each,
-          chart: activeChart(each.name, { directory, decisions: parts.versions.decisions }),
-        })),
-        artifact: activeArtifact(directory && { directory, decisions: parts.versions.decisions, cause: undefined }),
-        rolledBack: parts.versions.decisions.in("rolled-back"),
-        waiting: parts.dependencies.reports.map(({ addon }) => addon),
-      }),
+    problems: problemReports(parts?.cycle.source?.snapshot, withoutKinds, errors).length,
+    ...(leader.kind === "leading" && parts && leaderMetrics(parts)),
     history: parts === undefined ? undefined : historyMetrics(parts, journal),
   };
 }
 
-function historyMetrics(parts: CountedParts, journal: JournalState | undefined): HistoryMetrics {
-  const { revisions, records, pauses } = parts;
+/** Only the leader reports these metrics, so that an alert fires once for each add-on. */
+function leaderMetrics({ cycle, packages, health }: CountedParts): Partial<ControllerMetrics> {
+  const { state, situation } = cycle;
   return {
-    revision: revisions?.newest,
-    recorded: revisions?.made ?? 0,
-    heldRevision: records.pins.get("")?.revision?.revision,
-    pinnedAddons: records.pins.size - (records.pins.has("") ? 1 : 0),
+    packages: packages.views.map((each) => ({ ...each, chart: activeChart(state.addons.get(each.name)) })),
+    artifact: activeArtifact(cycle),
+    rolledBack: automaticPins(situation).flatMap(({ addon }) => addon ?? []),
+    waiting: health.dependencies.map(({ addon }) => addon),
+  };
+}
+
+function historyMetrics(parts: CountedParts, journal: JournalState | undefined): HistoryMetrics {
+  const { cycle, revisionsMade, pauses } = parts;
+  const { setPin, pins } = cycle.situation.requests;
+  return {
+    revision: newestRevision(cycle),
+    recorded: revisionsMade,
+    heldRevision: setPin,
+    pinnedAddons: pins.size + automaticPins(cycle.situation).length,
     pauses: pauses.current.length,
     isJournalWritable: journal?.writeError === undefined,
     journalGaps: journal?.gaps ?? 0,

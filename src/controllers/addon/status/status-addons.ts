@@ -1,21 +1,18 @@
 import type { EngineStatus } from "../../../engine/index.ts";
 import { isHeld } from "../../../engine/index.ts";
-import { addonOf, versionOfObjects } from "../../../manifest/index.ts";
-import { compareText, equalJson, isLongRunning } from "../../../object/index.ts";
+import { addonOf } from "../../../manifest/index.ts";
+import { compareText } from "../../../object/index.ts";
 import type { OmittedObject } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type DesiredRow, rowsByAddon } from "../health/addon-rows.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
-import type { AppliedVersion } from "../revisions/applied-before.ts";
 import { addonNamed } from "../state/addon.ts";
-import type { Moves } from "../versions/coverage.ts";
-import { type Decisions, isUnderWay } from "../versions/decide.ts";
-import { activeChart } from "../versions/desired.ts";
+import type { VersionReport } from "./addon-versions.ts";
+import { type AddonStage, addonsIn, CURRENT, type Stages } from "./stages.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
 import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
-import { type UnappliedEdit, withUnappliedEdit } from "./unapplied-edits.ts";
 
 /** The data from which each add-on's status is computed. */
 export interface AddonsInput {
@@ -24,19 +21,18 @@ export interface AddonsInput {
   readonly engine: EngineStatus;
   readonly known: KnownObjects;
   readonly packages: readonly PackageView[];
-  readonly decisions: Decisions;
-  readonly moves?: Moves | undefined;
+  readonly stages: Stages;
   /** The add-ons that have an object which waits for a dependency. */
   readonly delayed?: ReadonlySet<string>;
   /** See {@link mistypedAddons}. */
   readonly mistyped?: ReadonlySet<string>;
-  readonly errorDigests?: ReadonlyMap<string, string>;
-  /** True if the leader's files are not applied until they have stopped changing. */
-  readonly awaitsFiles?: boolean;
-  /** What is known about an add-on's last edit without its files. Set if this leader's are outdated. */
-  readonly knownEditOf?: ((addon: string) => UnappliedEdit | undefined) | undefined;
-  /** The versions that still run in place of those that the newest revision could not apply. */
-  readonly appliedBefore?: ReadonlyMap<string, AppliedVersion> | undefined;
+  /** The add-ons with an edit that has not reached the engine. */
+  readonly edited?: readonly (string | undefined)[];
+  /** The fields of an add-on's status that come from its record in the state. */
+  readonly recordOf?: (
+    addon: string,
+    of: { readonly rows: readonly DesiredRow[]; readonly files: PackageView | undefined },
+  ) => VersionReport & Pick<AddonStatus, "errorDigest">;
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   /** Warnings to show in addition to the packages' own warnings. */
@@ -50,7 +46,42 @@ type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
 
 /** One status for each add-on, by name. Pure. */
 export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
-  const { files, engine, known, packages, decisions, mistyped = [] } = input;
+  const { engine, known, packages, stages } = input;
+  const [rows, warned] = [rowsByAddon(known), warningsByAddon(input)];
+  const views = new Map(packages.map((each) => [each.name, each]));
+  return [...partsByAddon(input)]
+    .sort(([a], [b]) => compareText(a, b))
+    .map(([name, own]): AddonStatus => {
+      const sum = (count: "objects" | "converged" | "ready"): number =>
+        own.reduce((total, part) => total + part[count], 0);
+      const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
+      const state = byUrgency(own)[0]?.state ?? "ready";
+      const asDeclared =
+        engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
+      const [warnings, files, stage] = [warned.get(name) ?? [], views.get(name), stages.get(name) ?? CURRENT];
+      const { errorDigest, ...versions } = input.recordOf?.(name, { rows: rows.get(name) ?? [], files }) ?? {};
+      const held = own.filter((part) => part.isHeld).length;
+      return {
+        ...addonNamed(name, files === undefined ? [] : [files]),
+        state,
+        asDeclared,
+        healthy: engine.isSynced && ready === objects,
+        objects,
+        converged,
+        ready,
+        ...stageReport({ ...stage, name, asDeclared }, input),
+        ...(stage.stage === "hooks" && files?.hook && { hook: files.hook }),
+        ...versions,
+        ...(errorDigest && ["broken", "failed"].includes(state) && { errorDigest }),
+        ...(held > 0 && { held }),
+        ...(warnings.length === 0 ? {} : { warnings }),
+      };
+    });
+}
+
+/** Everything that counts towards the state of each add-on. An add-on without any part is not listed. */
+function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> {
+  const { files, engine, known, stages, mistyped = [], delayed = [], edited = [] } = input;
   const parts = new Map<string, Part[]>();
   const add = (addon: string | undefined, part: Part): void => {
     if (addon === undefined) return;
@@ -60,54 +91,25 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   const outOfSync = (state: FileState): Part => ({ state, objects: 0, converged: 0, ready: 0, isOutOfSync: true });
   for (const file of files) add(file.addon, file);
   for (const { addon } of engine.kept.filter(isHeld)) add(addon, { ...outOfSync("failed"), isHeld: true });
-  for (const key of [...engine.failures.keys(), ...engine.blocked.keys()]) add(known.addonOf(key), outOfSync("failed"));
-  for (const { live, reason } of engine.waiting)
-    if (reason !== undefined) add(known.addonOf(live.key), outOfSync("progressing"));
-  for (const { step } of engine.paused) add(known.addonOf(step.key), outOfSync("progressing"));
-  for (const { addon, filter } of engine.kept) if (filter === "paused") add(addon, outOfSync("progressing"));
-  for (const [name, decision] of decisions.all)
-    if (name !== "" && isUnderWay(decision)) add(name, outOfSync("progressing"));
-  for (const name of [...decisions.in("rolled-back"), ...decisions.in("failed"), ...mistyped].filter(Boolean))
-    add(name, outOfSync("failed"));
-  for (const name of delayedOf(input)) add(name, outOfSync("progressing"));
+  const failed = [
+    ...[...engine.failures.keys(), ...engine.blocked.keys()].map((key) => known.addonOf(key)),
+    ...addonsIn(stages, "rolled-back"),
+    ...addonsIn(stages, "failed"),
+    ...mistyped,
+  ];
+  const progressing = [
+    ...engine.waiting.flatMap(({ live, reason }) => (reason === undefined ? [] : known.addonOf(live.key))),
+    ...engine.paused.map(({ step }) => known.addonOf(step.key)),
+    ...engine.kept.flatMap(({ addon, filter }) => (filter === "paused" ? addon : [])),
+    ...[...stages].flatMap(([name, { isUnderWay, isBehind }]) => (isUnderWay || isBehind ? name : [])),
+    ...delayed,
+    ...edited,
+  ];
+  for (const name of failed) add(name, outOfSync("failed"));
+  for (const name of progressing) add(name, outOfSync("progressing"));
   for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
-  for (const [name, own] of parts) if (decisions.of(name).stage === "control-error") own.push(outOfSync("failed"));
-  const rows = rowsByAddon(known);
-  const warned = warningsByAddon(input);
-  return [...parts]
-    .sort(([a], [b]) => compareText(a, b))
-    .map(([name, own]): AddonStatus => {
-      const sum = (count: "objects" | "converged" | "ready"): number =>
-        own.reduce((total, part) => total + part[count], 0);
-      const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
-      const state = byUrgency(own)[0]?.state ?? "ready";
-      const asDeclared =
-        engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
-      const warnings = warned.get(name) ?? [];
-      const errorDigest = ["broken", "failed"].includes(state) ? input.errorDigests?.get(name) : undefined;
-      const held = own.filter((part) => part.isHeld).length;
-      const declaring = [...(input.moves ?? [])].flatMap(([{ manifest }, move]) =>
-        move.addon === name ? addonOf(manifest) : [],
-      );
-      const renamedTo = [...new Set(declaring)].filter((other) => !files.some(({ addon }) => addon === other));
-      const active = versionOf(name, input, asDeclared);
-      return {
-        ...addonNamed(name, packages),
-        state,
-        asDeclared,
-        healthy: engine.isSynced && ready === objects,
-        objects,
-        converged,
-        ready,
-        ...active,
-        ...runningVersion(active, rows.get(name) ?? [], input.appliedBefore?.get(name)),
-        ...(renamedTo.length > 0 && { renamedTo }),
-        ...(errorDigest && { errorDigest }),
-        ...(held > 0 && { held }),
-        ...(warnings.length === 0 ? {} : { warnings }),
-      };
-    })
-    .map((each) => (input.knownEditOf ? withUnappliedEdit(each, input.knownEditOf(each.name)) : each));
+  for (const name of addonsIn(stages, "control-error")) parts.get(name)?.push(outOfSync("failed"));
+  return parts;
 }
 
 /**
@@ -121,11 +123,6 @@ export function mistypedAddons({ kept }: EngineStatus, omitted: readonly Omitted
   return new Set(mistyped.map(({ manifest }) => addonOf(manifest)));
 }
 
-/** The add-ons that wait for a dependency, or for the leader's files. */
-function delayedOf({ delayed, awaitsFiles, files }: AddonsInput): readonly (string | undefined)[] {
-  return [...(delayed ?? []), ...(awaitsFiles ? files.map(({ addon }) => addon) : [])];
-}
-
 function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {
   const all = new Map(packages.map(({ name, warnings: own = [] }) => [name, own]));
   for (const [name, message] of warnings) all.set(name, [...(all.get(name) ?? []), message]);
@@ -133,51 +130,23 @@ function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<
 }
 
 /** Which version of an add-on is active, and why. */
-function versionOf(
-  name: string,
+function stageReport(
+  own: AddonStage & Pick<AddonStatus, "name" | "asDeclared">,
   input: AddonsInput,
-  asDeclared: boolean,
-): Pick<AddonStatus, "stage" | "message" | "pending" | "blocked" | "hook" | "revision" | "chart" | "nextChart"> {
-  const { decisions, packages } = input;
-  const { stage, reason, version, activates } = decisions.of(name);
-  const view = packages.find((each) => each.name === name);
-  const [chart, newest] = [activeChart(name, { directory: input, decisions }), view?.nextChart ?? view?.chart];
+): Pick<AddonStatus, "stage" | "message" | "pending" | "blocked" | "revision" | "renamedTo"> {
+  const { name, stage, reason, isBlocked, revision, renamedTo } = own;
   // Check whether the add-on waits for a dependency or has an unhealthy upgrade, even if the source's version is already
   // active. Individual objects may still be waiting, and the upgrade may not be healthy yet.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message =
-    stage === "unmanaged" ? describeUnmanaged(asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);
-  const isBlocked = activates === undefined && (stage === "failed" || isUnderWay({ stage }));
+    stage === "unmanaged" ? describeUnmanaged(own.asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);
   return {
     stage: wait === undefined ? stage : "waiting",
     ...(message !== undefined && { message }),
-    ...(stage === "hooks" && view?.hook && { hook: view.hook }),
     ...((isBlocked || input.delayed?.has(name) === true) && { pending: true }),
     ...(isBlocked && { blocked: true }),
-    ...(version.kind === "revision" && { revision: version.revision.revision }),
-    ...(chart && { chart }),
-    ...(newest && !equalJson(newest, chart) && { nextChart: newest }),
-  };
-}
-
-/** The version that runs. It is the one `before` the active version for as long as that has not reached the workloads. */
-function runningVersion(
-  { chart, nextChart = chart }: Pick<AddonStatus, "chart" | "nextChart">,
-  rows: readonly DesiredRow[],
-  before: AppliedVersion | undefined,
-): Pick<AddonStatus, "version" | "nextVersion" | "chart" | "nextChart" | "incomplete"> {
-  const version = chart?.version ?? versionOfObjects(rows.map(({ desired }) => desired.manifest));
-  if (version === undefined) return {};
-  const behind = rows.filter(({ desired, live }) => desired.mode === "Reconcile" && live?.applied !== desired.digest);
-  if (before === undefined || behind.length === 0) {
-    const isRejected = behind.some(({ desired, failure }) => failure !== undefined && isLongRunning(desired.ref));
-    return { version, ...(isRejected && { incomplete: true }) };
-  }
-  if (before.version === version) return { version };
-  return {
-    version: before.version,
-    nextVersion: version,
-    ...(before.chart && nextChart && { chart: before.chart, nextChart }),
+    ...(revision !== undefined && { revision }),
+    ...(renamedTo && { renamedTo }),
   };
 }
 
@@ -191,8 +160,8 @@ function emptyParts({ packages }: AddonsInput): readonly (readonly [string, Part
 }
 
 /** Status entries for packages with `spec.mode: Unmanaged`. Such a package is in sync once all of its objects are orphaned. */
-function unmanagedParts({ decisions, known }: AddonsInput): readonly (readonly [string, Part])[] {
-  return [...decisions.in("unmanaged")].map((name) => {
+function unmanagedParts({ stages, known }: AddonsInput): readonly (readonly [string, Part])[] {
+  return addonsIn(stages, "unmanaged").map((name) => {
     const isOutOfSync = [...known.objects].some(
       ({ live, decision }) => live?.package === name && decision.kind === "candidate",
     );

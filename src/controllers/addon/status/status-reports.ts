@@ -4,11 +4,10 @@ import type { ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
-import type { RejectedArtifact } from "../revisions/artifacts.ts";
 import type { Addon } from "../state/addon.ts";
-import type { Stage } from "../versions/decide.ts";
 import type { HeldReport } from "./held-reports.ts";
 import type { PruneSettingsReport } from "./prune-settings.ts";
+import type { Stage } from "./stages.ts";
 import type { OverridesReport } from "./status-overrides.ts";
 import type { SourceReport } from "./status-sources.ts";
 
@@ -58,8 +57,15 @@ export interface WaitingReport {
 /** An object whose change in the source is not applied while an earlier revision is pinned. */
 export interface WaitingObject extends Place {
   readonly action: "added" | "changed" | "removed";
-  /** The namespace is taken from the manifest, and is "" if the manifest has none. */
   readonly object: ObjectRef;
+}
+
+/** An OCI artifact that the configured tag points to, but that will not be fully applied without a user's action. */
+export interface RejectedArtifact {
+  readonly digest: string;
+  readonly reason: string;
+  /** The add-on that was rolled back. Absent if the whole artifact is rejected. */
+  readonly addon?: string;
 }
 
 /** An active rollback. */
@@ -78,7 +84,7 @@ export interface PinReport {
   /** When the rollback was requested; RFC 3339. Absent if no time was stored. */
   readonly since?: string;
   readonly reason?: string;
-  /** Why the rollback has no effect: its revision is missing or damaged. */
+  /** Why the rollback has no effect: its revision has expired, or would replace a generated value. */
   readonly refused?: string;
   readonly waiting?: WaitingReport;
   /** Keelson rolled back an unhealthy upgrade. The rollback ends on `keelson resume`, or when the add-on's files change. */
@@ -197,7 +203,7 @@ export interface AddonStatus extends Addon {
   readonly pending?: true;
   /** The whole `pending` version is waiting or has failed, not only some of its objects. */
   readonly blocked?: true;
-  /** Identifies the errors in the plain files of a broken or failed add-on. See `RevisionSummary.errorDigests`. */
+  /** Identifies the errors in the plain files of a broken or failed add-on. */
   readonly errorDigest?: string;
   /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
@@ -206,10 +212,7 @@ export interface AddonStatus extends Addon {
    * dashboard reads it from a Secret.
    */
   readonly failedPods?: readonly PodFailure[];
-  /**
-   * The new names of a renamed add-on: the folders or files that declare it now. While the add-on is pinned, `name` remains
-   * the name from the pinned revision.
-   */
+  /** The new names of a renamed add-on. They wait for its objects while it is pinned or paused. */
   readonly renamedTo?: readonly string[];
   /** The revision that the active version comes from. Absent if the active version comes from the source. */
   readonly revision?: number;
@@ -347,6 +350,8 @@ export interface StatusReport {
   readonly dependencies?: readonly DependencyReport[];
   /** The number of entries omitted from each list for lack of space. `summary` still counts everything. */
   readonly leftOut?: LeftOutReport;
+  /** The generation of the accepted source. Absent in the status of a release that has no stored state. */
+  readonly generation?: number;
   /** The number of the newest stored revision; absent if there is none yet. */
   readonly revision?: number;
   /** The active rollback that applies to all add-ons. */

@@ -10,10 +10,8 @@ import {
 import type { KeelsonError } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import { compareText, parseRefKey } from "../../../object/index.ts";
+import { compareText, parseRefKey, refKey } from "../../../object/index.ts";
 import { adviceOn } from "../candidates/contested.ts";
-import type { ChangingFile } from "../candidates/directory-evidence.ts";
-import { errorDigests } from "../candidates/error-digests.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
@@ -22,12 +20,11 @@ import { failureText } from "../health/failure-text.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
 import { addonAt, isAddonFile } from "../state/addon.ts";
 import { hostOf } from "../state/identity.ts";
-import type { Moves } from "../versions/coverage.ts";
-import { Decisions, isUnderWay } from "../versions/decide.ts";
 import { groupedAddons } from "./addon-groups.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
+import type { Stages } from "./stages.ts";
 import { type AddonsInput, addonStatuses, mistypedAddons } from "./status-addons.ts";
 import { byUrgency, type FilesInput, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
@@ -57,6 +54,7 @@ const BUDGET = {
 } as const;
 /** Messages are truncated to this length, because a webhook's response can be arbitrarily long. */
 const MAX_MESSAGE = 1_000;
+const NO_STAGES: Stages = new Map();
 
 /** The data from which a status is built. */
 export interface StatusInput {
@@ -74,8 +72,9 @@ export interface StatusInput {
   readonly pins?: readonly PinReport[];
   readonly suspended?: PinReport | undefined;
   readonly packages?: readonly PackageView[] | undefined;
-  readonly decisions?: Decisions;
-  readonly moves?: Moves | undefined;
+  readonly stages?: Stages;
+  /** The edits that wait for the end of a pause. */
+  readonly pausedEdits?: readonly StatusObject[];
   /** Errors that belong to no single file, such as an invalid entry in the control ConfigMap. */
   readonly errors?: readonly string[];
   /** Changes that need a confirmation but that the engine does not track, such as removing all overrides. */
@@ -86,9 +85,10 @@ export interface StatusInput {
   readonly dependencies?: readonly DependencyReport[];
   readonly upgrades?: readonly UpgradeReport[];
   readonly warnings?: AddonsInput["warnings"];
-  readonly knownEditOf?: AddonsInput["knownEditOf"];
-  readonly appliedBefore?: AddonsInput["appliedBefore"];
-  readonly awaitsFiles?: boolean;
+  readonly edited?: readonly string[];
+  readonly recordOf?: NonNullable<AddonsInput["recordOf"]>;
+  /** The engine does not have the result of the newest files or state yet. */
+  readonly isCatchingUp?: boolean;
   /** Needed for the status of each file. */
   readonly overview?: StatusOverview;
   /** Computes only the parts in {@link urgentContent}, which avoids iterating over all objects. Default false. */
@@ -99,6 +99,12 @@ export interface StatusInput {
   readonly changingFile?: ChangingFile | undefined;
   /** Why this node's add-on directory is not applied, if it is older than another node's copy. */
   readonly lag?: string | undefined;
+}
+
+/** A file that has not stopped changing. "" stands for the directory. */
+interface ChangingFile {
+  readonly file: string;
+  readonly minutes: number;
 }
 
 /** The additional input for the per-file statuses, including the engine's objects. */
@@ -112,8 +118,10 @@ export interface StatusOverview extends Pick<FilesInput, "network"> {
 
 /** Builds the daemon's status, as it is stored in the status ConfigMap. Pure. */
 export function statusReport(input: StatusInput): StatusReport {
-  const { engine, addons, snapshot, overview, packages = [], decisions = new Decisions() } = input;
-  const objects = [...objectsWithProblems(input), ...omittedObjects(addons)].map(shortened);
+  const { engine, addons, snapshot, overview, packages = [], stages = NO_STAGES } = input;
+  const skipped = new Set(engine.paused.map(({ step }) => step.key));
+  const pausedEdits = input.pausedEdits?.filter(({ object }) => !skipped.has(refKey(object))) ?? [];
+  const objects = [...objectsWithProblems(input), ...pausedEdits, ...omittedObjects(addons)].map(shortened);
   const changingFile = input.changingFile === undefined ? [] : [changingFileReport(input.changingFile)];
   const problems = [...problemReports(snapshot, engine, input.errors), ...changingFile]
     .map(shortened)
@@ -135,9 +143,9 @@ export function statusReport(input: StatusInput): StatusReport {
             engine,
             known: overview.known,
             packages,
-            decisions,
+            stages,
             mistyped,
-            errorDigests: errorDigests(input, engine.remarks),
+            edited: [...(input.edited ?? []), ...pausedEdits.map(({ addon }) => addon)],
           }).map(shortened),
         );
   const lists = {
@@ -150,12 +158,9 @@ export function statusReport(input: StatusInput): StatusReport {
   const moreAddons = groupedAddons(byAddon.slice(lists.addons.length), BUDGET.moreAddons);
   const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files, addons: byAddon });
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
+  const isReady = files.every((file) => file.ready === file.objects);
   const factsWith = (errors: number): ReturnType<typeof factsOf> =>
-    factsOf(engine, {
-      hasErrors: errors + mistyped.size > 0 || decisions.in("rolled-back").size > 0,
-      isRendering: decisions.some(isUnderWay) || (input.delayed?.size ?? 0) > 0 || input.awaitsFiles === true,
-      isReady: files.every((file) => file.ready === file.objects),
-    });
+    factsOf(declaredPhase(input, errors + mistyped.size > 0), engine.isSynced && isReady);
   const facts = factsWith(problems.length);
   // Whether the OCI tag could not be checked, for `onlyCheckFails`. Always false on a leader with outdated files. Such a
   // leader does not have the active artifact, so it cannot tell whether that artifact is fully applied.
@@ -181,7 +186,7 @@ export function statusReport(input: StatusInput): StatusReport {
       kept: engine.kept.length,
       held: engine.kept.filter(isHeld).length,
       leftOver: engine.kept.filter(({ isLeftOver }) => isLeftOver).length,
-      paused: engine.paused.length,
+      paused: engine.paused.length + pausedEdits.length,
       omitted: addons?.omitted.length ?? 0,
       problems: problems.length,
     },
@@ -223,24 +228,28 @@ function historyOf({
 }
 
 /** Computes `asDeclared`, `healthy`, and the phase that summarises them. */
-function factsOf(
-  engine: EngineStatus,
-  of: { readonly hasErrors: boolean; readonly isReady: boolean; readonly isRendering: boolean },
-): Pick<StatusReport, "phase" | "asDeclared" | "healthy"> {
-  const declared = declaredPhase(engine, of.hasErrors, of.isRendering);
-  const healthy = engine.isSynced && of.isReady;
+function factsOf(declared: string, healthy: boolean): Pick<StatusReport, "phase" | "asDeclared" | "healthy"> {
   const isHidden = !healthy && (declared === "converged" || declared === "paused");
   return { phase: isHidden ? "unhealthy" : declared, asDeclared: declared === "converged", healthy };
 }
 
 /** The overall sync phase: `starting`, `progressing`, `degraded`, `paused` or `converged`. */
-function declaredPhase(engine: EngineStatus, hasErrors: boolean, isRendering: boolean): string {
+function declaredPhase(input: StatusInput, hasErrors: boolean): string {
+  const { engine, stages = NO_STAGES, delayed, pausedEdits = [] } = input;
   if (!engine.isSynced) return "starting";
-  const hasProblem = engine.failures.size > 0 || engine.blocked.size > 0 || engine.conflicts.size > 0;
-  if (hasProblem || engine.kept.some(isHeld) || hasErrors || engine.unavailable.size > 0) return "degraded";
+  const all = [...stages.values()];
+  const problems = engine.failures.size + engine.blocked.size + engine.conflicts.size + engine.unavailable.size;
+  const hasFailed = all.some(({ stage }) => stage === "failed" || stage === "rolled-back");
+  if (problems > 0 || engine.kept.some(isHeld) || hasErrors || hasFailed) return "degraded";
+  const listed = new Set(pausedEdits.map(({ addon }) => addon));
+  const isUnderWay = [...stages].some(
+    ([name, each]) => each.isUnderWay && !(each.stage === "paused" && listed.has(name)),
+  );
   const isLeaving = engine.waiting.some(({ reason }) => reason !== undefined);
-  if (isLeaving || isRendering || engine.converged + engine.paused.length < engine.desired) return "progressing";
-  return engine.paused.length > 0 ? "paused" : "converged";
+  const isApplying = input.isCatchingUp || engine.converged + engine.paused.length < engine.desired;
+  if (isUnderWay || isLeaving || isApplying || (delayed?.size ?? 0) > 0) return "progressing";
+  if (engine.paused.length + pausedEdits.length > 0) return "paused";
+  return all.some(({ isBehind }) => isBehind) ? "progressing" : "converged";
 }
 
 type Lists = { readonly [K in keyof Required<LeftOutReport>]: readonly unknown[] };

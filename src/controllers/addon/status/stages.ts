@@ -1,0 +1,227 @@
+// Puts each add-on's `Choice` into the words of the status. No decision reads the result. Pure.
+import { describeRef, parseRefKey } from "../../../object/index.ts";
+import type { PackageView } from "../candidates/package-view.ts";
+import {
+  activeOf,
+  type Choice,
+  isActive,
+  isApplied,
+  isRejected,
+  type Named,
+  owesHooks,
+  pinOf,
+  type Reason,
+  type Situation,
+  wantedOf,
+} from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import { describeRollback, isAbout } from "../state/control.ts";
+import { automaticPinOf, refusalOf, resumeCommand, userPinOf } from "./control-reports.ts";
+import { lagOf } from "./source-state.ts";
+
+/** Why a version is active, as the single word that the status shows. */
+export type Stage =
+  | "control-error"
+  | "pinned"
+  | "lagging"
+  | "failed"
+  | "rolled-back"
+  | "taking-over"
+  | "waiting"
+  | "paused"
+  | "rendering"
+  | "hooks"
+  | "orphaning"
+  | "unmanaged"
+  | "current";
+
+/** Where an add-on is, and why. */
+export interface AddonStage {
+  readonly stage: Stage;
+  readonly reason?: string | undefined;
+  /** A change is being prepared or waits, and has not failed. */
+  readonly isUnderWay?: boolean;
+  /** Nothing blocks the version that is to run, but it has not reached all objects yet. */
+  readonly isBehind?: boolean;
+  /** The version of the files is not active, because it waits or has failed. */
+  readonly isBlocked?: boolean;
+  /** The revision that the active version comes from, unless that is the version of the files. */
+  readonly revision?: number | undefined;
+  /** The add-on has left the files, and these new ones wait for its objects. */
+  readonly renamedTo?: readonly string[];
+}
+
+/** The stage of each add-on of the state, by name. */
+export type Stages = ReadonlyMap<string, AddonStage>;
+
+/** The parts of the controller that stages are read from. */
+export interface StageParts {
+  readonly cycle: SetView;
+  readonly packages: { readonly views: readonly PackageView[]; errorOf(name: string): string | undefined };
+}
+
+/** One add-on, with what its stage is derived from. */
+interface Subject extends Named {
+  readonly view: SetView;
+  readonly situation: Situation;
+  readonly choice: Choice;
+  /** What the package reports about a render or hook that is under way. */
+  readonly progress: string | undefined;
+  /** Why its render, its hook or one of its overrides has failed. */
+  readonly failure: string | undefined;
+}
+
+/** The stage of an add-on that the state does not have. */
+export const CURRENT: AddonStage = { stage: "current" };
+
+const STAGES: { readonly [K in Reason["kind"]]: (subject: Subject) => AddonStage } = {
+  "invalid-request": invalidRequest,
+  "pin-expired": unusablePin,
+  "pin-refused": unusablePin,
+  paused,
+  pinned,
+  rejected: rolledBack,
+  error: (subject) => failed(subject.failure ?? subject.addon.source?.error),
+  dependency: (subject) => underWay(subject, "waiting", `waiting for ${subject.addon.settings.after.join(", ")}`),
+  conflict: (subject) => underWay(subject, "waiting", describeConflict(subject)),
+  lagging: (subject) => underWay(subject, "rendering", "waiting for a leader that has its newest files"),
+  rendering: (subject) => underWay(subject, "rendering", subject.progress),
+  "taking-over": (subject) => underWay(subject, "taking-over", subject.progress),
+  "needs-adoption": (subject) =>
+    underWay(
+      subject,
+      "taking-over",
+      `waiting to replace objects that exist with other content: to allow that, run keelson adopt ${subject.name}`,
+    ),
+  hooks: (subject) => underWay(subject, "hooks", subject.progress ?? "waiting for its hooks"),
+  unmanaged,
+  current,
+};
+
+/** The stage of each add-on. */
+export function stagesOf({ cycle: view, packages }: StageParts): Stages {
+  const [{ situation }, lag] = [view, lagOf(view)];
+  // The packages of a leader that lags are not the accepted ones.
+  const views = new Map(lag === undefined ? packages.views.map((each) => [each.name, each]) : []);
+  const stages = new Map<string, AddonStage>();
+  for (const [name, addon] of view.state.addons) {
+    const choice = view.choiceOf(name);
+    if (choice === undefined) continue;
+    const { state, message } = views.get(name) ?? {};
+    const isStale = lag === undefined && view.source?.staleOverrides.has(name) === true;
+    const error = state === "failed" ? message : addon.source && packages.errorOf(name);
+    const failure = error ?? (isStale ? "one of its overrides has an error" : undefined);
+    const subject = { name, addon, view, situation, choice, progress: message, failure };
+    stages.set(name, withLag(subject, completed(subject, STAGES[choice.reason.kind](subject)), lag));
+  }
+  for (const [name, owner] of waitingRenames(view)) {
+    const former = stages.get(owner) ?? CURRENT;
+    stages.set(owner, { ...former, renamedTo: [...(former.renamedTo ?? []), name] });
+  }
+  return stages;
+}
+
+/** Each new add-on that waits for an object of one that has left the files. */
+function waitingRenames(view: SetView): readonly (readonly [name: string, former: string])[] {
+  return [...view.state.addons].flatMap(([name, { history }]) => {
+    const reason = history.length === 0 ? view.choiceOf(name)?.reason : undefined;
+    const isRename = reason?.kind === "conflict" && view.state.addons.get(reason.owner)?.source === undefined;
+    return isRename ? [[name, reason.owner] as const] : [];
+  });
+}
+
+/** The add-ons that are in this stage. */
+export function addonsIn(stages: Stages, stage: Stage): readonly string[] {
+  return [...stages].flatMap(([name, each]) => (each.stage === stage ? name : []));
+}
+
+function withLag({ view, choice }: Subject, own: AddonStage, lag: string | undefined): AddonStage {
+  if (lag === undefined || (own.stage !== "current" && choice.reason.kind !== "lagging")) return own;
+  return { ...own, stage: "lagging", reason: lag, revision: view.state.revision || undefined };
+}
+
+/** Adds the fields that follow from whether the version of the files is active. */
+function completed(subject: Subject, own: AddonStage): AddonStage {
+  if (own.stage === "current" || own.revision !== undefined || hasItsFiles(subject)) return own;
+  const isBlocked = own.stage === "failed" || own.isUnderWay === true;
+  return { ...own, isBlocked, revision: subject.addon.history.at(-1)?.restores };
+}
+
+function hasItsFiles(subject: Subject): boolean {
+  return isActive(subject.addon, wantedOf(subject.situation, subject));
+}
+
+function failed(reason: string | undefined): AddonStage {
+  return { stage: "failed", reason };
+}
+
+function underWay({ failure }: Subject, stage: Stage, reason: string | undefined): AddonStage {
+  return failure === undefined ? { stage, reason, isUnderWay: true } : failed(failure);
+}
+
+function current({ situation, addon, choice, failure }: Subject): AddonStage {
+  if (failure !== undefined) return failed(failure);
+  return choice.activation === undefined && isApplied(situation, addon) ? CURRENT : { ...CURRENT, isBehind: true };
+}
+
+function invalidRequest({ view: { control }, name }: Subject): AddonStage {
+  const entries = control.invalid.filter(({ kind }) => kind !== "other");
+  const entry = entries.find((each) => isAbout(each, { kind: "addon", addon: name })) ?? entries[0];
+  const reason = `the control entry ${entry?.message ?? "is invalid"}; the active version stays until you correct it or run keelson resume`;
+  return { stage: "control-error", reason };
+}
+
+function unusablePin({ view, name }: Subject): AddonStage {
+  const pin = userPinOf(view.control, name);
+  const reason =
+    pin &&
+    `revision ${pin.revision} was pinned by ${pin.by}, but cannot be applied: ${refusalOf(view, pin, name)}; the active version stays until you run ${resumeCommand(pin)}`;
+  return { stage: "control-error", reason };
+}
+
+function pinned({ view, situation, name, choice }: Subject): AddonStage {
+  const pin = userPinOf(view.control, name);
+  const reason = pin && `pinned: ${describeRollback(pin)}`;
+  return { stage: "pinned", reason, revision: pinOf(situation, name), isBehind: choice.activation !== undefined };
+}
+
+/** A pause shows only if it keeps something from happening, or hides a pin. */
+function paused(subject: Subject): AddonStage {
+  const { view, situation, name, addon, failure } = subject;
+  const reason = `waiting for the end of its pause: to end it now, run keelson unpause ${name}`;
+  const [pin, revision] = [userPinOf(view.control, name), addon.history.at(-1)?.restores];
+  if (pin !== undefined && revision === pin.revision)
+    return { stage: "paused", reason: `paused, and pinned: ${describeRollback(pin)}`, revision };
+  if (pin !== undefined) return { stage: "paused", reason, isUnderWay: true };
+  if (isRejected(situation, subject)) return rolledBack(subject);
+  if (hasItsFiles(subject) && !owesHooks(addon, activeOf(addon), "post"))
+    return addon.settings.mode === "Unmanaged" ? unmanaged(subject) : current(subject);
+  const error = failure ?? (addon.source?.plain === undefined ? addon.source?.error : undefined);
+  return error === undefined ? { stage: "paused", reason, isUnderWay: true } : failed(error);
+}
+
+function rolledBack({ situation, name }: Subject): AddonStage {
+  const revision = automaticPinOf(situation, name)?.revision;
+  const advice = `fix its files or overrides, or retry without automatic rollback: keelson resume ${name}`;
+  return { stage: "rolled-back", reason: `rolled back to revision ${revision}: ${advice}`, revision };
+}
+
+function unmanaged({ view, situation: { cluster }, name, choice }: Subject): AddonStage {
+  const isOrphaned = choice.activation === undefined && !view.itemsOf(name).some(([key]) => cluster.isManaged(key));
+  return isOrphaned
+    ? { stage: "unmanaged" }
+    : { stage: "orphaning", reason: "waiting until its objects are orphaned; a pause delays that", isUnderWay: true };
+}
+
+function describeConflict({ view, situation, choice: { reason } }: Subject): string | undefined {
+  if (reason.kind !== "conflict") return undefined;
+  const { key, owner } = reason;
+  const wait = `waiting for ${describeRef(parseRefKey(key))}, which ${owner}`;
+  const pin = userPinOf(view.control, owner);
+  if (situation.requests.pausedAddons.has(owner))
+    return `${wait} keeps while it is paused: to end that, run keelson unpause ${owner}`;
+  if (situation.requests.invalid.has(owner))
+    return `${wait} keeps while a control entry is invalid: correct it, or run keelson resume`;
+  if (pin !== undefined) return `${wait} keeps while it is pinned: to end that, run ${resumeCommand(pin)}`;
+  return `${wait} has with other content: declare it in only one add-on, and fix any error in their files`;
+}
