@@ -1,17 +1,11 @@
 // Computes the health of whole add-ons from the engine's state of each object (its row). Makes no API requests.
 
-import type { Clock } from "../../../async/index.ts";
-import type { DesiredObject, DesiredSet, ObjectRow } from "../../../engine/index.ts";
-import { type Engine, isHeld, readinessIn } from "../../../engine/index.ts";
+import { type DesiredObject, type Engine, type ObjectRow, readinessIn } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
-import type { ObjectRef } from "../../../object/index.ts";
-import { describeRef } from "../../../object/index.ts";
-import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
-import type { AddonSnapshot, Pipeline } from "../candidates/pipeline.ts";
-import { addonsOfSnapshot } from "../candidates/rules.ts";
-import { addonAt } from "../state/addon.ts";
-import type { Decided } from "../versions/desired.ts";
-import { isVersioned } from "../versions/digests.ts";
+import { describeRef, type ObjectRef } from "../../../object/index.ts";
+import type { PackageView } from "../candidates/package-view.ts";
+import { type Addon, activeOf, type Manifests, type Member, memberOf, type State } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
 import { failureText } from "./failure-text.ts";
 import { workloadResource } from "./workload-pods.ts";
 
@@ -26,6 +20,9 @@ export interface Unready {
   /** The object that the reason names. */
   readonly ref?: ObjectRef;
 }
+
+/** A warning about an add-on, for the status or a plan. */
+export type AddonWarning = readonly [addon: string, message: string];
 
 /** Groups the engine's state of each desired object by add-on. */
 export function rowsByAddon(engine: Pick<Engine, "objects">): ReadonlyMap<string, readonly DesiredRow[]> {
@@ -54,92 +51,50 @@ export function unreadyIn(
   );
 }
 
-/** The add-ons that have an object which waits for a dependency. */
-export function delayedAddons({ delayed }: DesiredSet): ReadonlySet<string> {
-  return new Set([...(delayed?.values() ?? [])].map(({ manifest }) => addonOf(manifest)));
+/** The engine's state of the objects of an add-on's active version. */
+export function rowsOf(view: SetView, name: string): readonly DesiredRow[] {
+  const addon = view.state.addons.get(name);
+  const keys = addon === undefined ? [] : [...activeOf(addon).manifests.members.keys()];
+  return keys.flatMap((key) => view.rowOf(key) ?? []).filter(isDesired);
 }
 
-/**
- * Whether a rollback to a version with these objects would restore anything. False if they are all CRDs or EnsureExists
- * objects, which a rollback never changes. Such a rollback would only delete the objects that later versions added.
- */
-export function isRestorable(rows: readonly DesiredRow[]): boolean {
-  return rows.some(({ desired: { ref, mode } }) => isVersioned({ kind: ref.kind, mode }));
+/** The package of this name in this node's files. */
+export function packageOf({ source }: SetView, name: string): PackageView | undefined {
+  return source?.packages.find((each) => each.name === name);
 }
 
-/**
- * The add-ons whose health cannot be judged, because some of their objects are missing from the desired set:
- * - packages that are not installed yet
- * - removed add-ons whose prune is paused or held
- * - the {@link partlyHiddenAddons}
- */
-export function incompleteAddons(
-  engine: Pick<Engine, "plan">,
-  directory: AddonSnapshot,
-): Pick<ReadonlySet<string>, "has"> {
-  const { snapshot, packages } = directory;
-  const hidden = partlyHiddenAddons(engine, directory);
-  // List the add-ons lazily. That iterates over all objects, and most health checks do not need the list.
-  let declared: ReadonlySet<string> | undefined;
-  const isDeclared = (addon: string): boolean => {
-    declared ??= addonsOfSnapshot(snapshot, packages);
-    return declared.has(addon);
-  };
-  const unrendered = packages.filter(({ rendered, state }) => rendered === undefined && state !== "unmanaged");
-  const isHeldBack = (addon: string): boolean =>
-    engine.plan().kept.some((each) => each.addon === addon && (each.filter === "paused" || isHeld(each)));
-  return {
-    has: (addon) =>
-      unrendered.some(({ name }) => name === addon) || hidden.has(addon) || (!isDeclared(addon) && isHeldBack(addon)),
-  };
+const GATED = new WeakMap<Manifests, readonly (readonly [string, Member])[]>();
+
+/** The members that have a `keelson.dev/after` of their own. */
+export function gatedIn(manifests: Manifests): readonly (readonly [key: string, member: Member])[] {
+  const gated = GATED.get(manifests) ?? [...manifests.members].filter(([, { after = [] }]) => after.length > 0);
+  GATED.set(manifests, gated);
+  return gated;
 }
 
-/**
- * The add-ons that are partly hidden by an invalid or empty file: one of their objects exists in the cluster, but is missing
- * from the source because of that file. The remaining objects are not enough to show that such an add-on is healthy.
- */
-export function partlyHiddenAddons(
-  engine: Pick<Engine, "plan">,
-  { snapshot, packages }: AddonSnapshot,
-): Pick<ReadonlySet<string>, "has"> {
-  // Computing the engine's plan runs all prune rules, so do it only when a caller asks about an add-on with an invalid or
-  // empty file.
-  let hidden: ReadonlySet<string | undefined> | undefined;
-  const faulty = [
-    ...snapshot.problems.map(({ file, addon }) => addon ?? addonAt(file, packages)),
-    ...[...snapshot.blank].map((file) => addonAt(file, packages)),
-  ];
-  return {
-    has(addon) {
-      if (!faulty.includes(addon)) return false;
-      hidden ??= new Set(
-        engine.plan().kept.flatMap((each) => (each.isHidden && each.live.hasApplyEntry ? [each.addon] : [])),
-      );
-      // If a missing object's add-on is unknown, assume that it belongs to `addon`. The add-on is unknown if the object's
-      // plain manifest became invalid while no daemon was running.
-      return hidden.has(addon) || hidden.has(undefined);
-    },
-  };
+/** The members of an add-on's active version that wait for a dependency. */
+export function delayedIn({ state }: SetView, name: string): readonly (readonly [key: string, member: Member])[] {
+  const addon = state.addons.get(name);
+  return (addon === undefined ? [] : gatedIn(activeOf(addon).manifests)).filter(([key, member]) => {
+    const item = state.inventory.get(key);
+    return item?.addon === name && member.error === undefined && memberOf(item)?.digest !== member.digest;
+  });
 }
 
-/**
- * Whether the engine has synced with the cluster and the newest files, and the files have stopped changing. The last
- * condition matters because an upgrade may arrive one file at a time.
- */
-export function isSettled({ engine, pipeline, evidence, clock }: Omit<SetView, "enforced">): boolean {
-  const { isSynced, isReachable } = engine.health;
-  const isNewest = engine.desired.snapshot === pipeline.current?.snapshot.sequence;
-  return isSynced && isReachable && isNewest && evidence.settlesAt() <= clock.monotonic();
-}
+/** The add-ons whose record meets a condition. They are searched once for each state. */
+export class AddonIndex {
+  readonly #test: (addon: Addon) => boolean;
+  #cached: { readonly all: State["addons"]; readonly found: State["addons"] } | undefined;
 
-/** The components of an add-on set that the dependency checks and automatic rollback read. */
-export interface SetView {
-  readonly engine: Engine;
-  readonly pipeline: Pick<Pipeline, "current" | "update">;
-  /** The choice of add-on versions from which the engine's desired set was built. */
-  readonly enforced: () => Decided | undefined;
-  readonly evidence: Pick<DirectoryEvidence, "settlesAt">;
-  readonly clock: Clock;
+  constructor(test: (addon: Addon) => boolean) {
+    this.#test = test;
+  }
+
+  of({ addons }: State): State["addons"] {
+    if (this.#cached?.all !== addons)
+      this.#cached = { all: addons, found: new Map([...addons].filter(([, addon]) => this.#test(addon))) };
+    return this.#cached.found;
+  }
 }
 
 /** Whether the object is in the desired set. */

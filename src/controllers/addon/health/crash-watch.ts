@@ -1,20 +1,31 @@
+import type { Clock } from "../../../async/index.ts";
 import { describeRef } from "../../../object/index.ts";
-import type { HealthyVersion } from "../state/saved-state.ts";
-import { type DesiredRow, type SetView, unreadyIn } from "./addon-rows.ts";
+import { activeOf } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import { gatedIn, rowsOf, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
 import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
-import { PodTemplates } from "./pod-templates.ts";
+import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of a {@link CrashWatch}. */
-export interface CrashWatchPorts extends Pick<SetView, "pipeline" | "clock"> {
+export interface CrashWatchPorts {
+  readonly view: SetView;
+  readonly clock: Clock;
   readonly pods: PodReader;
-  readonly healthy: ReadonlyMap<string, HealthyVersion>;
+  readonly facts: UpgradeFacts;
   /**
    * `unansweredAt` is the last time at which a request got no response. It reveals an outage that began and ended between
    * two updates.
    */
-  readonly health?: { readonly unansweredAt?: number | undefined } | undefined;
+  readonly connection: { readonly unansweredAt?: number | undefined } | undefined;
+}
+
+/** A crash loop in the version that became active in `revision`. */
+export interface Crash {
+  readonly addon: string;
+  readonly revision: number;
+  readonly message: string;
 }
 
 /**
@@ -28,7 +39,6 @@ export class CrashWatch {
   readonly #ports: CrashWatchPorts;
   /** By add-on: when the API server or a dependency was last unavailable, and whether that outage is over. */
   readonly #outages: Map<string, { readonly at: number; readonly isOver: boolean }> = new Map();
-  readonly #templates: PodTemplates = new PodTemplates();
   #isDue = false;
 
   constructor(ports: CrashWatchPorts) {
@@ -40,17 +50,6 @@ export class CrashWatch {
     return this.#isDue;
   }
 
-  /** The digests of an add-on's Pod templates. */
-  templatesOf(rows: readonly DesiredRow[]): readonly string[] {
-    return rows.flatMap((row) => this.#templates.of(row.desired)?.digest ?? []).sort();
-  }
-
-  /** Whether an object has a Pod template whose digest is not in `templates`. False if `templates` is undefined. */
-  isChanged(row: DesiredRow, templates: readonly string[] | undefined): boolean {
-    const template = this.#templates.of(row.desired)?.digest;
-    return template !== undefined && templates?.includes(template) === false;
-  }
-
   /**
    * Records an outage for all watched add-ons, so that their current crashes are not blamed on an upgrade. Also called at
    * startup and on becoming leader, because an earlier outage would have gone unnoticed.
@@ -59,42 +58,44 @@ export class CrashWatch {
     for (const [addon] of this.#watched) this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: false });
   }
 
-  /**
-   * Finds the add-ons whose upgraded Pods are in a crash loop that no outage explains, and returns a message for each.
-   * Makes no request while all workloads are ready.
-   */
-  async crashes(rows: ReadonlyMap<string, readonly DesiredRow[]>): Promise<ReadonlyMap<string, string>> {
-    const { pods } = this.#ports;
-    const [watched, found] = [this.#watched, new Map<string, string>()];
+  /** Finds the upgrades whose Pods are in a crash loop that no outage explains. Makes no request while all are ready. */
+  async crashes(): Promise<readonly Crash[]> {
+    const [watched, found] = [this.#watched, [] as Crash[]];
     for (const addon of this.#outages.keys()) if (!watched.has(addon)) this.#outages.delete(addon);
     this.#isDue = false;
-    for (const [addon, { previous, limitMs }] of watched) {
-      const maxAgeMs = Math.min(READ.maxMs, limitMs * READ.share);
-      const needed = [...this.#dependenciesOf(addon)].flatMap((name) => rows.get(name) ?? []);
-      await pods.read(needed.filter(mayOnlyLackNodes));
-      const isOut = unreadyIn(needed, (row) => pods.ignoredNodes(row).length > 0) !== undefined;
-      const outageAt = this.#lastOutage(addon, isOut, (previous?.until ?? 0) - limitMs);
-      const suspects = (rows.get(addon) ?? []).filter(
-        (row) => hasUnreadyPods(row) && this.isChanged(row, previous?.templates),
-      );
-      this.#isDue ||= isOut || suspects.length > 0;
-      if (isOut) continue;
-      await pods.read(suspects, maxAgeMs);
-      for (const row of suspects) {
-        const facts = pods.last(row);
-        // Also blame the outage for crashes shortly after it (within `stableMsOf`), because a Service needs a moment to
-        // route to the recovered Pods.
-        const pod = facts && crashingPod(facts, outageAt && outageAt + stableMsOf(limitMs));
-        if (pod === undefined) continue;
-        found.set(addon, `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`);
-      }
+    for (const [addon, until] of watched) {
+      const active = this.#ports.facts.lineageOf(addon)?.active;
+      const message = active?.wasHealthy === true ? await this.#crashOf(addon, until) : undefined;
+      if (active !== undefined && message !== undefined) found.push({ addon, revision: active.revision, message });
     }
     return found;
   }
 
-  get #watched(): ReadonlyMap<string, HealthyVersion> {
-    const { healthy, clock } = this.#ports;
-    return new Map([...healthy].filter(([, { previous }]) => previous !== undefined && clock.now() < previous.until));
+  async #crashOf(addon: string, until: number): Promise<string | undefined> {
+    const { view, pods, facts } = this.#ports;
+    const [limitMs, unready] = [facts.limitOf(addon), rowsOf(view, addon).filter(hasUnreadyPods)];
+    const suspects = await facts.withNewTemplates(addon, unready);
+    const needed = [...this.#dependenciesOf(addon)].flatMap((name) => rowsOf(view, name));
+    await pods.read(needed.filter(mayOnlyLackNodes));
+    const isOut = unreadyIn(needed, (row) => pods.ignoredNodes(row).length > 0) !== undefined;
+    const outageAt = this.#lastOutage(addon, isOut, until - limitMs);
+    this.#isDue ||= isOut || suspects.length > 0;
+    if (isOut) return undefined;
+    await pods.read(suspects, Math.min(READ.maxMs, limitMs * READ.share));
+    for (const row of suspects) {
+      const workload = pods.last(row);
+      // Also blame the outage for crashes shortly after it (within `stableMsOf`), because a Service needs a moment to
+      // route to the recovered Pods.
+      const pod = workload && crashingPod(workload, outageAt && outageAt + stableMsOf(limitMs));
+      if (pod) return `${describeRef(row.desired.ref)}: Pod ${pod.name}: CrashLoopBackOff: ${pod.crash?.message}`;
+    }
+    return undefined;
+  }
+
+  /** Until when each add-on is watched. */
+  get #watched(): ReadonlyMap<string, number> {
+    const { facts, clock } = this.#ports;
+    return new Map(facts.times.state?.flatMap(({ addon, until = 0 }) => (clock.now() < until ? [[addon, until]] : [])));
   }
 
   /**
@@ -104,16 +105,19 @@ export class CrashWatch {
   #lastOutage(addon: string, isOut: boolean, upgradedAt: number): number | undefined {
     if (isOut || this.#outages.get(addon)?.isOver === false)
       this.#outages.set(addon, { at: this.#ports.clock.now(), isOver: !isOut });
-    const last = Math.max(this.#outages.get(addon)?.at ?? 0, this.#ports.health?.unansweredAt ?? 0);
+    const last = Math.max(this.#outages.get(addon)?.at ?? 0, this.#ports.connection?.unansweredAt ?? 0);
     return last > upgradedAt ? last : undefined;
   }
 
   /** An add-on's direct and indirect dependencies. */
   #dependenciesOf(addon: string): ReadonlySet<string> {
-    const all = this.#ports.pipeline.current?.rules.dependencies ?? [];
     const found = new Set([addon]);
-    for (const name of found)
-      for (const each of all) if (each.addon === name) for (const next of each.after) found.add(next);
+    for (const name of found) {
+      const record = this.#ports.view.state.addons.get(name);
+      if (record === undefined) continue;
+      const ofObjects = gatedIn(activeOf(record).manifests).flatMap(([, { after = [] }]) => after);
+      for (const next of [...record.settings.after, ...ofObjects]) found.add(next);
+    }
     found.delete(addon);
     return found;
   }

@@ -1,33 +1,30 @@
 import { expect, it } from "vitest";
-import type { ObjectRow } from "../../../engine/index.ts";
 import { silentLogger } from "../../../log/index.ts";
-import type { ValidPackage } from "../../../source/index.ts";
-import type { PackageView } from "../candidates/package-view.ts";
-import { desired, desiredSet, directoryOf, knownObjects, live } from "../samples.case.ts";
-import { type Decision, Decisions, SOURCE } from "../versions/decide.ts";
-import type { Unready } from "./addon-rows.ts";
+import { EMPTY_STATE, type Reason } from "../core/index.ts";
+import { desired, knownObjects, live } from "../samples.case.ts";
+import { type DesiredRow, type Unready, unreadyIn } from "./addon-rows.ts";
 import { Dependencies, type DependenciesPorts } from "./dependencies.ts";
 
 interface Row {
   readonly name: string;
   /** The engine's state of the only object in `a.yaml`. That file is the add-on being waited for. */
   readonly row?: object;
-  readonly decision?: Partial<Decision>;
-  readonly files?: Record<string, string>;
+  /** Why `a.yaml` does not run its files. */
+  readonly choice?: Reason["kind"];
+  readonly typo?: string;
   readonly isChanging?: true;
   /** If set, the object is unready only because these nodes are lost. */
   readonly lostNodes?: readonly string[];
   readonly network?: Unready;
   readonly after?: string;
   readonly error?: string;
-  /** The expected reason for waiting; undefined if the dependent add-on may be rendered. */
+  /** The expected reason for waiting; undefined if the wait is about to end. */
   readonly reason?: string;
   readonly isTemporary?: true;
 }
 
 const OBJECT = desired({});
 const applied = (more: object = {}) => live({}, { applied: OBJECT.digest, readiness: "Current", ...more });
-const REVISION = { kind: "revision" } as Decision["version"];
 
 const ROWS: readonly Row[] = [
   { name: "nothing if its dependency is in sync and ready" },
@@ -64,49 +61,49 @@ const ROWS: readonly Row[] = [
     isTemporary: true,
   },
   { name: "nodes without a network", network: { reason: "n1 is down", isTemporary: false }, reason: "n1 is down" },
-  { name: "a render", decision: { stage: "rendering" }, reason: "is being rendered", isTemporary: true },
-  { name: "the dependency's own dependencies", decision: { stage: "waiting" }, reason: "its own dependencies" },
-  { name: "a rollback", decision: { stage: "pinned", version: REVISION }, reason: "is rolled back" },
-  { name: "an invalid pin", decision: { stage: "control-error" }, reason: "an invalid control entry" },
-  { name: "a typo", files: { "a.yaml": "a: [" }, reason: "has an error" },
+  { name: "a render", choice: "rendering", reason: "is being rendered", isTemporary: true },
+  { name: "the dependency's own dependencies", choice: "dependency", reason: "its own dependencies" },
+  { name: "a rollback", choice: "pinned", reason: "is rolled back" },
+  { name: "an invalid pin", choice: "invalid-request", reason: "an invalid control entry" },
+  { name: "a typo", typo: "a.yaml: invalid YAML", reason: "has an error" },
   { name: "an add-on without objects", after: "b.yaml", reason: "declares no object" },
   { name: "a cycle", error: "web waits for itself", reason: "web waits for itself" },
   { name: "a source that is still being copied", isChanging: true, reason: "only just changed", isTemporary: true },
 ];
 
-it.each(ROWS)("a package waits for $name", async ({ row, decision, files = {}, after = "a.yaml", ...expected }) => {
-  const web = { name: "web", folder: "web", input: "2", annotations: { "keelson.dev/after": { value: after } } };
-  const dependency = { addon: "web", manifest: undefined, origin: { file: "web", line: 1 }, after: [after] };
-  const directory = directoryOf(files, {
-    packages: [{ ...web, waitsFor: "dependency" } as unknown as PackageView],
-    rules: { dependencies: [{ ...dependency, error: expected.error }], rollbackAfter: new Map(), problems: [] },
-  });
-  const objects = [...knownObjects([OBJECT], [applied()]).objects].map((each) => ({ ...each, ...row }) as ObjectRow);
-  const decisions = new Decisions(new Map([["a.yaml", { version: SOURCE, stage: "current", ...decision }]]));
+it.each(ROWS)("a package waits for $name", async ({ row, choice, typo, after = "a.yaml", ...expected }) => {
+  const object = { ...[...knownObjects([OBJECT], [applied()]).objects][0], ...row } as DesiredRow;
+  const manifests = { digest: "1", members: new Map([[OBJECT.key, { digest: OBJECT.digest }]]) };
+  const history = [{ revision: 1, version: { id: choice ?? "1", manifests } }];
+  const addons = new Map<string, object>([
+    ["a.yaml", { source: { plain: manifests, error: typo }, settings: { after: [] }, history, renders: [] }],
+    ["web", { source: { input: "2" }, settings: { after: [after] }, history: [], renders: [] }],
+  ]);
+  const state = { ...EMPTY_STATE, addons, generation: expected.isChanging ? 1 : 0 };
+  const unready = (rows: readonly DesiredRow[]) =>
+    unreadyIn(rows, () => expected.lostNodes !== undefined) ?? expected.network;
+  const cluster = { matches: () => object.decision.kind !== "step", isReady: () => unready([object]) === undefined };
+  const dependency = { addon: "web", origin: { file: "web", line: 1 }, after: [after], error: expected.error };
   const ports = {
-    engine: {
-      objects,
-      desired: { ...desiredSet([OBJECT]), snapshot: directory.snapshot.sequence },
-      health: { isSynced: true, isReachable: true },
-      plan: () => ({ kept: [] }),
-      redeclare: async () => {},
+    view: {
+      state,
+      situation: { state, cluster },
+      source: { packages: [], rules: { dependencies: [dependency] } },
+      choiceOf: (name: string) => ({ reason: { kind: name === "web" ? "dependency" : (choice ?? "current") } }),
+      rowOf: () => object,
     },
-    pipeline: { current: directory, update: async () => {} },
-    memory: { isEmpty: false, take: () => {} },
-    enforced: () => ({ decisions }),
-    evidence: { settlesAt: () => (expected.isChanging ? 2 : 0) },
-    clock: { monotonic: () => 1, now: () => 1 },
-    pods: { read: async () => {}, ignoredNodes: () => expected.lostNodes ?? [] },
-    network: { unreadyIn: () => expected.network },
+    engine: { health: { isSynced: true } },
+    clock: { now: () => 1 },
+    pods: { read: async () => {} },
+    unreadyIn: unready,
     log: silentLogger,
     onChange: () => {},
   };
-  const dependencies = new Dependencies(ports as unknown as DependenciesPorts, undefined);
+  const dependencies = new Dependencies(ports as unknown as DependenciesPorts);
 
   await dependencies.update();
 
   const reasons = expected.reason === undefined ? [] : [expect.stringContaining(expected.reason)];
   expect(dependencies.reports.map(({ reason }) => reason)).toEqual(reasons);
-  expect(dependencies.awaitedBy(web as unknown as ValidPackage)).toBe(expected.reason && after);
   expect(dependencies.isWorthWaiting).toBe(expected.isTemporary === true);
 });

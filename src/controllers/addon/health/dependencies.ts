@@ -1,25 +1,22 @@
-import type { DesiredSet, ObjectRow } from "../../../engine/index.ts";
+import type { Clock } from "../../../async/index.ts";
+import type { Engine, ObjectRow } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
-import type { Digest, ObjectRef } from "../../../object/index.ts";
-import { AFTER_ANNOTATION, equalJson } from "../../../object/index.ts";
-import type { ValidPackage } from "../../../source/index.ts";
-import { type AddonSnapshot, hasInvalidFiles } from "../candidates/pipeline.ts";
+import { equalJson, type ObjectRef, parseRefKey } from "../../../object/index.ts";
 import type { Dependency } from "../candidates/rules.ts";
-import type { DependenciesState } from "../state/saved-state.ts";
-import { type Decisions, isUnderWay } from "../versions/decide.ts";
-import type { DesiredRow, SetView, Unready } from "./addon-rows.ts";
-import { delayedAddons, isSettled, partlyHiddenAddons, rowsByAddon, unreadyIn } from "./addon-rows.ts";
-import type { DependencyMemory } from "./dependency-memory.ts";
-import type { NetworkWatch } from "./network-watch.ts";
-import type { ObjectGatePorts } from "./object-gate.ts";
-import { ObjectGate } from "./object-gate.ts";
+import { type Addon, activeOf, isChanging, isReady, type Member, type Reason } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import type { SavedHealth } from "../state/saved-health.ts";
+import { AddonIndex, type DesiredRow, delayedIn, gatedIn, packageOf, rowsOf, type Unready } from "./addon-rows.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 
 /** The collaborators of {@link Dependencies}. */
-export interface DependenciesPorts extends SetView, ObjectGatePorts {
-  readonly memory: DependencyMemory;
-  readonly pods: PodReader;
-  readonly network: Pick<NetworkWatch, "unreadyIn">;
+export interface DependenciesPorts {
+  readonly view: SetView;
+  readonly engine: Pick<Engine, "health">;
+  readonly pods: Pick<PodReader, "read">;
+  /** Why one of these objects does not count as ready. */
+  readonly unreadyIn: (rows: readonly DesiredRow[]) => Unready | undefined;
+  readonly clock: Clock;
   readonly log: Logger;
   /** Called when a wait begins or ends, or its reason changes. */
   readonly onChange: () => void;
@@ -40,11 +37,9 @@ export interface DependencyReport {
 }
 
 /** A package or object whose new version is waiting for other add-ons. */
-interface Waiter {
+interface Waiter extends Pick<Dependency, "addon" | "after" | "error"> {
   readonly id: string;
-  readonly dependency: Dependency;
-  /** The digest of the object, or of the package's input. */
-  readonly digest: Digest;
+  readonly origin: Dependency["origin"] | undefined;
   readonly object?: ObjectRef;
 }
 
@@ -55,31 +50,44 @@ const NODES_EVERY_MS = 15_000;
 
 const UNSETTLED: Unready = { reason: "the directory has only just changed", isTemporary: true };
 
-/** Delays packages and objects with `keelson.dev/after` until the add-ons that they name are in sync and ready. */
+/** Why an add-on does not run its files, by the reason of its choice, and whether that ends without a user's action. */
+const OBSTACLES: Readonly<Partial<Record<Reason["kind"], readonly [text: string, isTemporary: boolean]>>> = {
+  "invalid-request": ["has an invalid control entry", false],
+  pinned: ["is rolled back", false],
+  "pin-expired": ["has an invalid control entry", false],
+  "pin-refused": ["has an invalid control entry", false],
+  rejected: ["is rolled back", false],
+  dependency: ["waits for its own dependencies", false],
+  conflict: ["declares an object that another add-on keeps", false],
+  lagging: ["waits for a leader that has its files", false],
+  "needs-adoption": ["waits for keelson adopt", false],
+  rendering: ["is being rendered", true],
+  "taking-over": ["is being taken over", true],
+  hooks: ["is running its hooks", true],
+};
+
+/** Explains the waits for `keelson.dev/after`, and polls the nodes whose loss can end them. The core decides what waits. */
 export class Dependencies {
   readonly #ports: DependenciesPorts;
-  readonly #gate: ObjectGate;
-  /** For each package whose dependencies were met, the input digest of the version that may now be rendered. */
-  readonly #released: Map<string, Digest> = new Map();
+  readonly #dependents: AddonIndex = new AddonIndex(
+    (addon) =>
+      addon.source !== undefined && addon.settings.after.length + gatedIn(activeOf(addon).manifests).length > 0,
+  );
   #since: ReadonlyMap<string, number> = new Map();
   #waits: readonly Wait[] = [];
-  /** If true, dependencies delay nothing. Set while a plan is computed, because a plan shows the final result. */
-  isIgnored = false;
 
-  constructor(ports: DependenciesPorts, state: DependenciesState | undefined) {
+  constructor(ports: DependenciesPorts) {
     this.#ports = ports;
-    this.#gate = new ObjectGate(ports);
-    this.#restore(state);
   }
 
-  /** Whether the directory declares dependencies, or a removed add-on with dependencies still has objects to prune. */
+  /** Whether an add-on has dependencies. */
   get isUsed(): boolean {
-    return !this.#ports.memory.isEmpty || this.#since.size > 0;
+    return this.#since.size > 0 || this.#dependents.of(this.#ports.view.state).size > 0;
   }
 
   /** Whether {@link update} has to be called again even if nothing else happens. */
   get isDue(): boolean {
-    return this.isUsed && (this.#gate.isIncomplete || this.#waits.length > 0 || !isSettled(this.#ports));
+    return this.#waits.length > 0;
   }
 
   /** Whether at least one wait for a dependency can end without a user's action. */
@@ -89,7 +97,7 @@ export class Dependencies {
 
   /** The packages and objects that were waiting at the last {@link update}. */
   get reports(): readonly DependencyReport[] {
-    return this.#waits.map(({ id, dependency: { addon, after, origin }, object, why }) => ({
+    return this.#waits.map(({ id, addon, after, origin, object, why }) => ({
       addon,
       ...(object && { object }),
       ...origin,
@@ -99,178 +107,90 @@ export class Dependencies {
     }));
   }
 
-  get state(): DependenciesState | undefined {
-    return this.isUsed ? { order: this.#ports.memory.state, since: [...this.#since] } : undefined;
+  get state(): SavedHealth["dependencies"] {
+    return this.#since.size === 0 ? undefined : { since: [...this.#since] };
   }
 
-  /**
-   * Call after becoming the leader, before the first write. Continues from the state that the previous leader stored and
-   * applied.
-   */
-  async lead(state: DependenciesState | undefined): Promise<void> {
-    this.#restore(state);
-    if (!this.isUsed) return;
-    this.#released.clear();
-    await this.#ports.engine.whenIdle();
-    this.#gate.reset();
-    await this.#ports.engine.redeclare();
+  restore(state: SavedHealth["dependencies"]): void {
+    [this.#since, this.#waits] = [new Map(state?.since), []];
   }
 
-  /**
-   * Moves the objects that wait for a dependency into the desired set's `delayed` field, and returns the new set.
-   * Implements `EngineOptions.gate`.
-   */
-  async filter(desired: DesiredSet, signal: AbortSignal): Promise<DesiredSet> {
-    const { engine, pipeline, memory } = this.#ports;
-    if (pipeline.current !== undefined) memory.take(pipeline.current, desired);
-    return this.isIgnored ? desired : this.#gate.filter(desired, engine.desired, signal);
-  }
-
-  /**
-   * Returns the value of the package's `keelson.dev/after` annotation if this version must still wait before it is
-   * rendered.
-   */
-  awaitedBy({ name, input, annotations }: ValidPackage): string | undefined {
-    return this.isIgnored || this.#released.get(name) === input ? undefined : annotations?.[AFTER_ANNOTATION]?.value;
-  }
-
-  /** Called for `keelson refresh`. It makes a new version of the same input, which must wait like any other. */
-  waitAgain(name: string): void {
-    this.#released.delete(name);
-  }
-
-  /** Whether the last {@link update} has found that a dependency of the package is not ready. */
-  isUnready(name: string): boolean {
-    return this.#waits.some(({ id, why }) => id === name && why !== UNSETTLED);
-  }
-
-  /** Lets packages and objects proceed once their dependencies are ready. Resolves to whether any did. */
-  async update(): Promise<boolean> {
-    const { engine, pipeline, memory } = this.#ports;
-    if (!this.isUsed || !engine.health.isSynced) return false;
-    await this.#readAwaitedPods();
-    const directory = pipeline.current;
-    if (directory === undefined) return false;
-    const isQuiet = isSettled(this.#ports);
-    if (isQuiet) memory.take(directory, engine.desired, this.#remaining());
-    const waiters = this.#waiters(directory);
-    const decisions = this.#ports.enforced()?.decisions;
-    const unreadyAddon =
-      waiters.length > 0 && decisions ? readinessOfAddons(this.#ports, directory, decisions) : () => undefined;
-    const judged = waiters.map((waiter) => {
-      const { error, after } = waiter.dependency;
-      const why = error === undefined ? after.map(unreadyAddon).find(Boolean) : { reason: error, isTemporary: false };
-      return { ...waiter, why: why ?? (isQuiet ? undefined : UNSETTLED) };
+  async update(): Promise<void> {
+    const { engine, view, pods, onChange } = this.#ports;
+    if (!this.isUsed || !engine.health.isSynced) return;
+    const awaited = new Set(this.#waiters().flatMap(({ after }) => after));
+    await pods.read([...awaited].flatMap((name) => rowsOf(view, name)).filter(mayOnlyLackNodes), NODES_EVERY_MS);
+    const known = new Map<string, Unready | undefined>();
+    const unreadyAddon = (name: string): Unready | undefined =>
+      (known.has(name) ? known : known.set(name, this.#unreadyAddon(name))).get(name);
+    const waiters = this.#waiters();
+    const waits = waiters.flatMap((waiter) => {
+      const { error, after } = waiter;
+      const unready =
+        error === undefined ? after.map(unreadyAddon).find(Boolean) : { reason: error, isTemporary: false };
+      const why = unready ?? (isChanging(view.situation) ? UNSETTLED : undefined);
+      return why === undefined ? [] : { ...waiter, why };
     });
-    this.#setWaits(judged.flatMap(({ why, ...waiter }) => (why === undefined ? [] : [{ ...waiter, why }])));
-    const free = judged.filter(({ why }) => why === undefined);
-    if (free.length === 0 && !this.#gate.isIncomplete) return false;
-    for (const { id, digest, object } of free) if (object === undefined) this.#released.set(id, digest);
-    await this.#gate.release(
-      free.map(({ digest }) => digest),
-      () => engine.redeclare(),
+    const before = this.reports;
+    this.#setWaits(waits);
+    if (waits.length < waiters.length || !equalJson(before, this.reports)) onChange();
+  }
+
+  #waiters(): readonly Waiter[] {
+    const { view } = this.#ports;
+    // Only this node's files know the line of an annotation, and what is wrong with it.
+    const written = new Map<string, readonly Dependency[]>();
+    for (const each of view.source?.rules.dependencies ?? [])
+      written.set(each.addon, [...(written.get(each.addon) ?? []), each]);
+    return [...this.#dependents.of(view.state)].flatMap(([name, addon]) =>
+      this.#waitersIn(name, addon, written.get(name) ?? []),
     );
-    await pipeline.update();
-    this.#ports.onChange();
-    return free.length > 0;
   }
 
-  async #readAwaitedPods(): Promise<void> {
-    const { engine, pipeline, pods } = this.#ports;
-    const waiters = pipeline.current === undefined ? [] : this.#waiters(pipeline.current);
-    if (waiters.length === 0) return;
-    const [rows, awaited] = [rowsByAddon(engine), new Set(waiters.flatMap(({ dependency }) => dependency.after))];
-    await pods.read([...awaited].flatMap((addon) => rows.get(addon) ?? []).filter(mayOnlyLackNodes), NODES_EVERY_MS);
-  }
-
-  #restore(state: DependenciesState | undefined): void {
-    if (state !== undefined) this.#ports.memory.restore(state.order);
-    this.#since = new Map(state?.since);
-    this.#waits = [];
-  }
-
-  #waiters({ rules, packages }: AddonSnapshot): readonly Waiter[] {
-    const delayed = new Map(
-      [...(this.#ports.engine.desired.delayed?.values() ?? [])].map((object) => [object.digest, object]),
-    );
-    // An entry in `#released` allows one version of a package to be rendered. Drop it once that version is installed, rolled
-    // back or removed from the source. The package then waits for its dependencies again if it returns.
-    for (const [name, input] of this.#released) {
-      const isPinned = this.#ports.enforced()?.decisions.of(name).stage === "pinned";
-      if (isPinned || !packages.some((each) => each.input === input && each.state !== "current"))
-        this.#released.delete(name);
-    }
-    return rules.dependencies.flatMap((dependency): readonly Waiter[] => {
-      const { addon, manifest } = dependency;
-      if (manifest === undefined)
-        return packages
-          .filter(({ name, waitsFor }) => name === addon && waitsFor === "dependency")
-          .map(({ input }) => ({ id: addon, dependency, digest: input }));
-      const object = delayed.get(manifest.digest);
-      return object === undefined ? [] : [{ id: object.key, dependency, digest: object.digest, object: object.ref }];
+  #waitersIn(addon: string, { settings }: Addon, written: readonly Dependency[]): readonly Waiter[] {
+    const { view } = this.#ports;
+    const kind = view.choiceOf(addon)?.reason.kind;
+    if (kind === "pinned" || kind === "rejected") return [];
+    const objects = delayedIn(view, addon).map(([key, member]: readonly [string, Member]): Waiter => {
+      const found = written.find(({ manifest }) => manifest?.digest === member.digest);
+      const { after = member.after ?? [], origin = view.manifestOf(member)?.origin, error } = found ?? {};
+      return { id: key, addon, object: parseRefKey(key), after, origin, error };
     });
+    if (kind !== "dependency") return objects;
+    const { after = settings.after, origin, error } = written.find(({ manifest }) => manifest === undefined) ?? {};
+    return [{ id: addon, addon, after, origin, error }, ...objects];
+  }
+
+  /** Explains the core's `isReady`. */
+  #unreadyAddon(name: string): Unready | undefined {
+    const { view, unreadyIn } = this.#ports;
+    if (isReady(view.situation, name)) return undefined;
+    const because = (text: string, isTemporary = false): Unready => ({ reason: `${name} ${text}`, isTemporary });
+    const [source, { state, message } = {}] = [view.state.addons.get(name)?.source, packageOf(view, name)];
+    if (source === undefined) return because("declares no object");
+    if (state === "failed") return because(`has failed: ${message}`);
+    if (source.error !== undefined) return because("has an error or an empty file");
+    const { kind = "current" } = view.choiceOf(name)?.reason ?? {};
+    const [obstacle, isTemporary] = OBSTACLES[kind] ?? [];
+    if (obstacle !== undefined) return because(isTemporary && message ? `is ${message}` : obstacle, isTemporary);
+    if (delayedIn(view, name).length > 0) return because("waits for its own dependencies");
+    const rows = rowsOf(view, name);
+    const unready = unreadyIn(rows) ?? (rows.some(hasDrifted) ? because("has drifted", true) : undefined);
+    const isPaused = kind === "paused" || rows.some(({ pausedUntil }) => pausedUntil !== undefined);
+    return unready ?? because(isPaused ? "is waiting for the end of its pause" : "is not applied yet", !isPaused);
   }
 
   #setWaits(waits: readonly Wait[]): void {
-    const { clock, log, onChange } = this.#ports;
-    const before = this.reports;
-    const logged = new Set(
-      this.#waits.filter(({ why }) => why !== UNSETTLED).map(({ dependency }) => dependency.addon),
-    );
-    for (const {
-      dependency: { addon, after },
-      why,
-    } of waits) {
+    const { clock, log } = this.#ports;
+    const logged = new Set(this.#waits.filter(({ why }) => why !== UNSETTLED).map(({ addon }) => addon));
+    for (const { addon, after, why } of waits) {
       if (why === UNSETTLED || logged.has(addon)) continue;
       logged.add(addon);
       log.info("Add-on {addon} waits for {after}: {reason}", { addon, after: after.join(", "), reason: why.reason });
     }
     this.#waits = waits;
     this.#since = new Map(waits.map(({ id }) => [id, this.#since.get(id) ?? clock.now()]));
-    if (!equalJson(before, this.reports)) onChange();
   }
-
-  /** Maps the key of each removed object that still exists in the cluster to its add-on, for `DependencyMemory.take`. */
-  #remaining(): ReadonlyMap<string, string | undefined> {
-    const { engine, memory } = this.#ports;
-    const remaining = new Map<string, string | undefined>();
-    for (const { key, desired, live, decision } of engine.objects)
-      if (desired === undefined && live !== undefined && decision.kind !== "ignored")
-        remaining.set(key, memory.addonOf(live));
-    return remaining;
-  }
-}
-
-function describeError(view: AddonSnapshot["packages"][number] | undefined): string {
-  return view?.state === "failed" ? `has failed: ${view.message}` : "has an error or an empty file";
-}
-
-/**
- * Returns a function that explains why an add-on is not in sync and ready. Pending prunes are ignored, to avoid a deadlock:
- * a prune in add-on A may wait for add-on B, while B waits for A as its dependency.
- */
-function readinessOfAddons(
-  { engine, pods, network }: DependenciesPorts,
-  directory: AddonSnapshot,
-  decisions: Decisions,
-): (addon: string) => Unready | undefined {
-  const [rows, delayed] = [rowsByAddon(engine), delayedAddons(engine.desired)];
-  const hidden = partlyHiddenAddons(engine, directory);
-  const unreadyOf = (own: readonly DesiredRow[]): Unready | undefined =>
-    unreadyIn(own, (row) => pods.ignoredNodes(row).length > 0) ?? network.unreadyIn(own);
-  return (addon) => {
-    const because = (text: string, isTemporary = false): Unready => ({ reason: `${addon} ${text}`, isTemporary });
-    const view = directory.packages.find(({ name }) => name === addon);
-    const own = rows.get(addon) ?? [];
-    if (hasInvalidFiles(addon, directory) || hidden.has(addon)) return because(describeError(view));
-    const { stage, version, reason } = decisions.of(addon);
-    if (stage === "control-error") return because("has an invalid control entry");
-    if (delayed.has(addon) || stage === "waiting") return because("waits for its own dependencies");
-    if (isUnderWay({ stage })) return because(`is ${reason ?? "being rendered"}`, true);
-    if (version.kind !== "source") return because("is rolled back");
-    if (view === undefined && own.length === 0) return because("declares no object");
-    return unreadyOf(own) ?? (own.some(hasDrifted) ? because("has drifted", true) : undefined);
-  };
 }
 
 function hasDrifted({ decision }: ObjectRow): boolean {

@@ -1,23 +1,26 @@
-import { throwIfAborted, withTimeout } from "../../../async/index.ts";
+import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
 import { type Logger, shellQuote } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { AddonRecords } from "../versions/records.ts";
-import { type DesiredRow, rowsByAddon, type SetView } from "./addon-rows.ts";
+import type { SetView } from "../cycle/view.ts";
+import { AddonIndex, type AddonWarning, type DesiredRow, rowsOf } from "./addon-rows.ts";
 import type { NetworkWatch } from "./network-watch.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
-import { PodTemplates } from "./pod-templates.ts";
-import { findUnreadConfig, type UnreadConfig, type UnreadConfigSearch } from "./unread-config.ts";
+import type { PodTemplates } from "./pod-templates.ts";
+import { findUnreadConfig, historyOf, type UnreadConfig } from "./unread-config.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of {@link FailedRollbacks}. */
-export interface FailedRollbacksPorts
-  extends Pick<SetView, "engine" | "enforced" | "clock">,
-    Pick<UnreadConfigSearch, "store"> {
-  readonly records: Pick<AddonRecords, "pins">;
+export interface FailedRollbacksPorts {
+  readonly view: SetView;
+  readonly engine: Pick<Engine, "health" | "desired">;
+  readonly facts: Pick<UpgradeFacts, "limitOf" | "rolledBackTo">;
+  readonly templates: PodTemplates;
+  readonly clock: Clock;
   readonly pods: PodReader;
   readonly network: Pick<NetworkWatch, "isDown">;
   readonly log: Logger;
@@ -47,12 +50,16 @@ const WITHIN_MS = 10_000;
  */
 export class FailedRollbacks {
   readonly #ports: FailedRollbacksPorts;
-  readonly #facts: Pick<UpgradeFacts, "limitOf" | "isPinned">;
-  readonly #templates: PodTemplates = new PodTemplates();
+  readonly #restored: AddonIndex = new AddonIndex(({ history }) => history.at(-1)?.restores !== undefined);
   #unrepaired: ReadonlyMap<string, Unrepaired> = new Map();
 
-  constructor(ports: FailedRollbacksPorts, facts: Pick<UpgradeFacts, "limitOf" | "isPinned">) {
-    [this.#ports, this.#facts] = [ports, facts];
+  constructor(ports: FailedRollbacksPorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether a rollback has activated an add-on's version. */
+  get isUsed(): boolean {
+    return this.#restored.of(this.#ports.view.state).size + this.#unrepaired.size > 0;
   }
 
   /** Whether {@link update} has to be called again even if nothing else happens. */
@@ -60,20 +67,20 @@ export class FailedRollbacks {
     return [...this.#unrepaired.values()].some(({ warning }) => warning === undefined);
   }
 
-  get warnings(): readonly (readonly [addon: string, message: string])[] {
+  get warnings(): readonly AddonWarning[] {
     return [...this.#unrepaired.values()].flatMap(({ addon, warning }) => (warning ? [[addon, warning] as const] : []));
   }
 
   /** Makes requests only between a rollback and the moment at which it has succeeded or failed. */
   async update(term: Term): Promise<void> {
-    const { engine, enforced, records, pods, network, onChange } = this.#ports;
-    if (!engine.health.isSynced || records.pins.size + this.#unrepaired.size === 0) return;
+    const { engine, view, facts, pods, network, onChange } = this.#ports;
+    if (!engine.health.isSynced || !view.isDeclared || !this.isUsed) return;
     const [before, found] = [this.warnings.join(), new Map<string, Unrepaired>()];
-    for (const [addon, rows] of rowsByAddon(engine)) {
-      const version = enforced()?.decisions.of(addon).version;
-      if (version?.kind !== "revision" || !this.#facts.isPinned(addon)) continue;
-      for (const row of rows.filter((each) => hasUnreadyPods(each) || network.isDown(each))) {
-        const known = this.#observe(row, addon, version.revision.revision);
+    for (const addon of this.#restored.of(view.state).keys()) {
+      const target = facts.rolledBackTo(addon);
+      if (target === undefined) continue;
+      for (const row of rowsOf(view, addon).filter((each) => hasUnreadyPods(each) || network.isDown(each))) {
+        const known = this.#observe(row, addon, target);
         if (known.warning === undefined) await pods.read([row], READ_EVERY_MS);
         if (!network.isDown(row) && pods.ignoredNodes(row).length > 0) continue;
         found.set(row.key, known.warning === undefined ? await this.#judge(row, known, term) : known);
@@ -91,16 +98,16 @@ export class FailedRollbacks {
   }
 
   async #judge(row: DesiredRow, known: Unrepaired, term: Term): Promise<Unrepaired> {
-    const { engine, store, pods, network, clock, log } = this.#ports;
+    const { engine, view, facts, templates, pods, network, clock, log } = this.#ports;
     const { addon, target, since } = known;
     const workload = pods.current(row);
     const isCrashing =
       workload !== undefined && workload.outdated === 0 && crashingPod(workload, undefined) !== undefined;
-    const limitMs = Math.min(PATIENCE_MS, this.#facts.limitOf(addon) || PATIENCE_MS);
+    const limitMs = Math.min(PATIENCE_MS, facts.limitOf(addon) || PATIENCE_MS);
     const patienceMs = network.isDown(row) ? Math.max(limitMs, RECOVERY_MS) : limitMs;
     if (!isCrashing && clock.monotonic() < since + patienceMs) return known;
     const config = await findUnreadConfig(row.desired, {
-      ...{ store, target, templates: this.#templates, desired: engine.desired },
+      ...{ history: historyOf(view), target, templates, desired: engine.desired },
       readySince: workload?.pods.filter(({ isReady }) => isReady).map(({ createdAt }) => createdAt) ?? [],
       signal: withTimeout(term.signal, WITHIN_MS),
     }).catch((error: unknown) => {

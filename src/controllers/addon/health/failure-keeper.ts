@@ -7,8 +7,8 @@ import type { Logger } from "../../../log/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import { type PodProblem, podProblem } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { Decided } from "../versions/desired.ts";
-import type { AddonRecords } from "../versions/records.ts";
+import type { Entry } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
 import { readPodMask } from "./pod-secrets.ts";
 import { ifAllowed } from "./unready-cause.ts";
@@ -18,6 +18,7 @@ import { PODS, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 export interface FailureKeeperPorts {
   readonly store: Pick<FailureStore, "save">;
   readonly engine: Pick<Engine, "desired" | "objects">;
+  readonly view: SetView;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -53,33 +54,41 @@ const NO_LOG = /^unable to retrieve container logs for \S+\s*$/;
  */
 export class FailureKeeper {
   readonly #ports: FailureKeeperPorts;
+  /** The revision that the engine got last. */
+  #declared: number = Number.POSITIVE_INFINITY;
 
   constructor(ports: FailureKeeperPorts) {
     this.#ports = ports;
   }
 
   /** Call before a desired set is applied. Stores the Pod failures of the add-ons that it rolls back. */
-  async beforeRollbacks(
-    term: Term,
-    { before, after, pins }: { readonly before: Decided; readonly after: Decided; readonly pins: AddonRecords["pins"] },
-  ): Promise<void> {
-    if (pins.size === 0) return;
-    const soon = { ...term, signal: withTimeout(term.signal, WITHIN_MS) };
-    const keep = async ([addon, rows]: readonly [string, readonly DesiredRow[]]): Promise<void> => {
-      const { pin } = pins.get(addon) ?? pins.get("") ?? {};
-      const isNew =
-        before.decisions.of(addon).version.kind === "source" && after.decisions.of(addon).version.kind === "revision";
-      if (pin === undefined || !isNew) return;
+  async beforeRollbacks(term: Term | undefined): Promise<void> {
+    const { view, engine } = this.#ports;
+    const [{ state, control }, declared] = [view, this.#declared];
+    this.#declared = state.revision;
+    if (term === undefined || state.revision <= declared) return;
+    const undone = [...state.addons].flatMap(([addon, { history }]) => {
+      const [before, active] = [history.at(-2), history.at(-1)];
+      const isNew = active?.restores !== undefined && active.revision > declared && before?.restores === undefined;
+      return isNew ? [[addon, active] as const] : [];
+    });
+    if (undone.length === 0) return;
+    // The engine still has the versions that are undone.
+    const [running, soon] = [rowsByAddon(engine), { ...term, signal: withTimeout(term.signal, WITHIN_MS) }];
+    const keep = async ([addon, { automatic }]: readonly [string, Entry]): Promise<void> => {
+      const { at } = automatic ?? control.pins?.find((pin) => pin.addon === addon) ?? control.setPin ?? {};
+      const rows = running.get(addon);
+      if (at === undefined || rows === undefined) return;
       const workloads = rows.filter(({ desired }) => workloadResource(desired.ref) !== undefined);
       const unready = workloads.filter(({ live }) => live !== undefined && live.readiness !== "Current");
       // If all workloads look ready during an automatic rollback, check them all, because a crash-looping Pod can be ready
       // between crashes.
-      const suspects = unready.length === 0 && pin.rejected !== undefined ? workloads : unready;
+      const suspects = unready.length === 0 && automatic !== undefined ? workloads : unready;
       const found = await Promise.all(suspects.slice(0, LIMIT.workloads).map((row) => failingPodOf(row, soon)));
       const failing = found.flatMap((each) => each.slice(0, 1));
-      if (failing.length > 0) await this.#keep({ addon, id: new Date(pin.at).toISOString() }, failing, term);
+      if (failing.length > 0) await this.#keep({ addon, id: new Date(at).toISOString() }, failing, term);
     };
-    await Promise.all([...rowsByAddon(this.#ports.engine)].map(keep));
+    await Promise.all(undone.map(keep));
   }
 
   /**

@@ -5,7 +5,7 @@ import { HealthTimer } from "./health-timer.ts";
 
 /** Whether a 25 ms limit expires while a workload goes through these statuses, one every 10 ms. */
 function expires(statuses: readonly object[]): boolean {
-  const timer = new HealthTimer("v", 0);
+  const timer = new HealthTimer(1, 0);
   return statuses.some((status, at) => {
     const progress = rolloutProgress({ apiVersion: "apps/v1", kind: "Any", metadata: { generation: 2 }, status });
     const row = { key: "a", desired: { digest: "d" }, live: { applied: "d", readiness: "InProgress", progress } };
@@ -35,7 +35,7 @@ describe("HealthTimer", () => {
   });
 
   it("expires while a node has no network, even if the rollout makes progress", () => {
-    const timer = new HealthTimer("v", 0);
+    const timer = new HealthTimer(1, 0);
     const expired = STEPS.map((progress) => {
       const row = { key: "a", desired: { digest: "d" }, live: { applied: "d", readiness: "InProgress", progress } };
       timer.observe([row as DesiredRow], false, progress * 10);
@@ -47,7 +47,7 @@ describe("HealthTimer", () => {
   });
 
   it("counts health only from the last time that it began", () => {
-    const timer = new HealthTimer("v", 0);
+    const timer = new HealthTimer(1, 0);
     for (const [isHealthy, now] of [
       [true, 0],
       [false, 5_000],

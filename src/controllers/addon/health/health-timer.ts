@@ -1,4 +1,3 @@
-import type { Digest } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 
 /**
@@ -15,7 +14,8 @@ export function stableMsOf(limitMs: number): number {
 
 /** Measures for how long one version of an add-on has been healthy, or has made no progress. Times are monotonic milliseconds. */
 export class HealthTimer {
-  readonly version: Digest;
+  /** The revision in which the version became active. */
+  readonly revision: number;
   /**
    * Describes the crash loop that made this version unhealthy. If set, the version stays unhealthy and the timer counts as
    * expired.
@@ -32,8 +32,8 @@ export class HealthTimer {
   #networkDownSince: number | undefined;
   #healthySince: number | undefined;
 
-  constructor(version: Digest, now: number, crash?: string) {
-    this.version = version;
+  constructor(revision: number, now: number, crash?: string) {
+    this.revision = revision;
     this.crash = crash;
     this.#appliedAt = now;
     this.#progressAt = now;

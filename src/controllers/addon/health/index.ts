@@ -1,10 +1,10 @@
 /**
  * # health: whether add-ons are ready
  *
- * Computes each add-on's readiness, makes add-ons wait for their dependencies, and requests an automatic rollback if a
- * new version does not become ready.
+ * Judges objects and versions by their Pods, their nodes and timers. The core decides from these verdicts what waits for a
+ * dependency, and what is rolled back.
  *
- * Within `controllers/addon`, it may import only `state`, `overrides`, `candidates` and `versions`.
+ * Within `controllers/addon`, it may import only `core`, `state`, `stored`, `candidates` and `cycle`.
  */
 
 export { rowsByAddon } from "./addon-rows.ts";
@@ -12,6 +12,5 @@ export { failureText } from "./failure-text.ts";
 export { readIgnoredNodes } from "./pod-reader.ts";
 export { readPodMask } from "./pod-secrets.ts";
 export { describeNodes } from "./rollout-notes.ts";
-export { unreadyAddons } from "./unready-addons.ts";
 export { readUnreadyCause } from "./unready-cause.ts";
 export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

@@ -1,19 +1,23 @@
-import type { DesiredObject, DesiredSet } from "../../../engine/index.ts";
+import type { Clock } from "../../../async/index.ts";
+import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef, equalJson } from "../../../object/index.ts";
 import type { NodeFacts } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { HostNetworkState, NetworkUpgrade } from "../state/saved-state.ts";
-import { type DesiredRow, isDesired, type SetView, type Unready } from "./addon-rows.ts";
+import type { HostNetworkState, NetworkUpgrade } from "../state/saved-health.ts";
+import { type DesiredRow, isDesired, type Unready } from "./addon-rows.ts";
 import { NodeReader } from "./node-reader.ts";
 import { blameUpgrades, observeNodes, type Suspect, undecidedNodes } from "./node-rules.ts";
 import type { PodReader } from "./pod-reader.ts";
-import { PodTemplates } from "./pod-templates.ts";
+import type { PodTemplates } from "./pod-templates.ts";
 import { describeNodes } from "./rollout-notes.ts";
 
 /** The dependencies of a {@link NetworkWatch}. */
-export interface NetworkWatchPorts extends Pick<SetView, "engine" | "clock"> {
+export interface NetworkWatchPorts {
+  readonly engine: Pick<Engine, "health" | "object">;
+  readonly clock: Clock;
+  readonly templates: PodTemplates;
   readonly pods: PodReader;
   readonly log: Logger;
   /** An add-on's `rollback-after`, and whether automatic rollback is judging an upgrade of it. */
@@ -53,17 +57,15 @@ const MAX_MESSAGE = 250;
 export class NetworkWatch {
   readonly #ports: NetworkWatchPorts;
   readonly #reader: NodeReader;
-  readonly #templates: PodTemplates = new PodTemplates();
   #known: Map<string, HostNetworkState> = new Map();
   /** The newest desired set. The engine may not have it yet. */
   #desired: DesiredSet | undefined;
   /** The nodes that had no network at the last reading. `seenAt` is the monotonic time of the first such reading. */
   #down: ReadonlyMap<string, { readonly message: string; readonly seenAt: number }> | undefined;
 
-  constructor(ports: NetworkWatchPorts, state: readonly HostNetworkState[] | undefined) {
+  constructor(ports: NetworkWatchPorts) {
     this.#ports = ports;
     this.#reader = new NodeReader(ports);
-    this.restore(state);
   }
 
   get state(): readonly HostNetworkState[] | undefined {
@@ -189,7 +191,10 @@ export class NetworkWatch {
   #noteTemplate(object: DesiredObject): boolean {
     const { engine, clock } = this.#ports;
     const { key, ref } = object;
-    const [known, template] = [this.#known.get(key), ref.kind === "DaemonSet" ? this.#templates.of(object) : undefined];
+    const [known, template] = [
+      this.#known.get(key),
+      ref.kind === "DaemonSet" ? this.#ports.templates.of(object) : undefined,
+    ];
     if (template === undefined || known?.template === template.digest) return false;
     if (known === undefined && !template.isHostNetwork) return false;
     // Without a record, only a DaemonSet that Keelson has applied in another version is upgraded.
@@ -246,7 +251,7 @@ export class NetworkWatch {
     if (open.length === 0) return;
     await pods.read(open, 0);
     const suspects = watched.map(({ row, upgrade }): Suspect => {
-      const [template, known] = [this.#templates.of(row.desired), this.#known.get(row.key)];
+      const [template, known] = [this.#ports.templates.of(row.desired), this.#known.get(row.key)];
       const isApplied = row.live?.applied === row.desired.digest && template?.digest === known?.template;
       const workload = isApplied ? pods.last(row) : "unapplied";
       return { nodes: upgrade.nodes, mountsCni: template?.mountsCni === true, workload };

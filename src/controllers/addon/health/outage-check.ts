@@ -1,11 +1,14 @@
-import type { Clock } from "../../../async/index.ts";
+import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
+import type { Engine } from "../../../engine/index.ts";
+import { isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Logger } from "../../../log/index.ts";
+import { conditionOf } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { SetView } from "./addon-rows.ts";
-import { clusterOutage, NO_READY_NODE } from "./rollback-requests.ts";
+import { NODES } from "./workload-pods.ts";
 
 /** The dependencies of an {@link OutageCheck}. */
-export interface OutageCheckPorts extends Pick<SetView, "engine"> {
+export interface OutageCheckPorts {
+  readonly engine: Pick<Engine, "health">;
   readonly clock: Clock;
   readonly log: Logger;
   /** Whether the API server responded to the last request. */
@@ -21,6 +24,13 @@ export interface OutageCheckPorts extends Pick<SetView, "engine"> {
   readonly onLasted: (until: number) => void;
 }
 
+/** The page size for listing nodes. It is small, because one ready node is enough and the first page usually has one. */
+const NODES_PER_PAGE = 10;
+/** A check may need a new connection. If that fails, the next attempt finds an open one that was busy before. */
+const ATTEMPTS = { count: 3, withinMs: 5_000, pauseMs: 200 } as const;
+
+/** The outage in which the API server responds, but every node is down. */
+const NO_READY_NODE = "no node is ready";
 const NO_RESPONSE = "the API server does not respond";
 
 /** Finds outages of the cluster, which must not be blamed on an upgrade. */
@@ -72,4 +82,31 @@ export class OutageCheck {
     if (before !== undefined) onLasted(at);
     this.#last = { outage, at };
   }
+}
+
+/** Describes the cluster outage that prevents judging an upgrade. Undefined if the API server responds and a node is ready. */
+async function clusterOutage(
+  term: Term,
+  { clock, isAnswering }: { readonly clock: Clock; readonly isAnswering: () => boolean },
+): Promise<string | undefined> {
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return (await hasReadyNode(term)) ? undefined : NO_READY_NODE;
+    } catch (error) {
+      throwIfAborted(term.signal);
+      if (isKeelsonError(error, "Forbidden"))
+        return "Keelson may not list nodes: apply the output of keelson rbac --rollback-after 5m";
+      const isUnanswered = error instanceof KeelsonError && error.httpStatus === undefined;
+      if (attempt === ATTEMPTS.count || !isUnanswered || !isAnswering())
+        return `nodes cannot be listed: ${messageOf(error)}`;
+    }
+    await clock.sleep(ATTEMPTS.pauseMs, term.signal);
+  }
+}
+
+async function hasReadyNode({ client, signal }: Term): Promise<boolean> {
+  const options = { limit: NODES_PER_PAGE, once: true, signal: withTimeout(signal, ATTEMPTS.withinMs) };
+  for await (const { objects } of client.list(NODES, options))
+    if (objects.some((node) => conditionOf(node, "Ready").status === "True")) return true;
+  return false;
 }

@@ -10,7 +10,7 @@ const HOUR = 3_600_000;
  * followed by `+` if the StatefulSet is ready and `!` if the revision is rejected.
  */
 function play(words: string, { ageMs = HOUR, isWatching = true } = {}): { memory: RevisionMemory; row: DesiredRow } {
-  const memory = new RevisionMemory(isWatching, undefined);
+  const memory = new RevisionMemory(isWatching);
   const rows = words.split(" ").map((word, second) => {
     const [updateRevision, currentRevision] = word.split(/\W/);
     const pods = { updateRevision, currentRevision, createdAt: HOUR - ageMs };
@@ -44,7 +44,8 @@ it.each<[string, string, string, string, Parameters<typeof play>[1]?]>([
 it("passes to a successor, but not to a recreated StatefulSet", () => {
   const { memory, row } = play("a/a+ b/a");
 
-  const successor = new RevisionMemory(true, memory.state);
+  const successor = new RevisionMemory(true);
+  successor.restore(memory.state);
 
   expect(successor.of(row)).toMatchObject({ healthy: ["a"], failed: ["b"] });
   expect(successor.of({ ...row, live: { ...row.live, uid: "other" } } as DesiredRow)).toBeUndefined();

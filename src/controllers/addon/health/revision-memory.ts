@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { StatefulSetState } from "../state/saved-state.ts";
+import type { StatefulSetState } from "../state/saved-health.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import type { RevisionHealth } from "./pod-rules.ts";
 
@@ -20,9 +20,8 @@ export class RevisionMemory {
   readonly #ready: Map<string, { readonly revision: string; readonly since: number }> = new Map();
 
   /** @param isWatching whether this process runs for long enough to see a new revision become healthy */
-  constructor(isWatching: boolean, state: readonly StatefulSetState[] | undefined) {
+  constructor(isWatching: boolean) {
     this.#isWatching = isWatching;
-    this.restore(state);
   }
 
   /** Whether a StatefulSet's revision is ready, but has not been ready for long enough to count as healthy. */

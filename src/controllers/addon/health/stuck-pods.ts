@@ -1,5 +1,5 @@
-import { throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { DesiredSet } from "../../../engine/index.ts";
+import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
+import type { DesiredSet, Engine } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { JournalEntry } from "../../../history/index.ts";
 import type { Logger } from "../../../log/index.ts";
@@ -7,15 +7,19 @@ import { addonOf } from "../../../manifest/index.ts";
 import { describeRef, equalJson } from "../../../object/index.ts";
 import type { PodFacts } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { StatefulSetState } from "../state/saved-state.ts";
-import { type DesiredRow, isDesired, type SetView } from "./addon-rows.ts";
+import type { SetView } from "../cycle/view.ts";
+import type { StatefulSetState } from "../state/saved-health.ts";
+import { type AddonWarning, type DesiredRow, isDesired } from "./addon-rows.ts";
 import { isRollingOut, type PodReader } from "./pod-reader.ts";
 import { hasFailedRevision, stuckPod } from "./pod-rules.ts";
 import { RevisionMemory } from "./revision-memory.ts";
 import { PODS } from "./workload-pods.ts";
 
 /** The dependencies of {@link StuckPods}. */
-export interface StuckPodsPorts extends Pick<SetView, "engine" | "enforced" | "clock"> {
+export interface StuckPodsPorts {
+  readonly view: SetView;
+  readonly engine: Pick<Engine, "health" | "object" | "desired">;
+  readonly clock: Clock;
   readonly pods: PodReader;
   readonly log: Logger;
   /** Only a daemon runs long enough to see whether a revision becomes healthy. */
@@ -42,11 +46,11 @@ export class StuckPods {
   /** The last attempt to delete a Pod of each StatefulSet, by the StatefulSet's key. `at` is a monotonic time. */
   readonly #tried: Map<string, { readonly uid: string; readonly at: number; readonly error?: KeelsonError }> =
     new Map();
-  #warnings: readonly (readonly [addon: string, message: string])[] = [];
+  #warnings: readonly AddonWarning[] = [];
 
-  constructor(ports: StuckPodsPorts, state: readonly StatefulSetState[] | undefined) {
+  constructor(ports: StuckPodsPorts) {
     this.#ports = ports;
-    this.#memory = new RevisionMemory(ports.isDaemon, state);
+    this.#memory = new RevisionMemory(ports.isDaemon);
   }
 
   /** Whether the set has a StatefulSet. */
@@ -60,7 +64,7 @@ export class StuckPods {
   }
 
   /** Warnings about stuck Pods that a user has to delete. */
-  get warnings(): readonly (readonly [addon: string, message: string])[] {
+  get warnings(): readonly AddonWarning[] {
     return this.#warnings;
   }
 
@@ -101,9 +105,7 @@ export class StuckPods {
    * For `keelson plan`: a message about the first stuck Pod of each StatefulSet, which says whether Keelson would delete it.
    * `isChanged` returns whether the plan gives a StatefulSet a new Pod template.
    */
-  async preview(
-    isChanged: (row: DesiredRow) => boolean,
-  ): Promise<readonly (readonly [addon: string, message: string])[]> {
+  async preview(isChanged: (row: DesiredRow) => boolean): Promise<readonly AddonWarning[]> {
     const { pods } = this.#ports;
     const unready = this.#rows.filter(({ live }) => live?.pods !== undefined && live.readiness !== "Current");
     const rows = unready.filter((row) => this.#isWritable(row) && (isChanged(row) || isRollingOut(row)));
@@ -135,8 +137,9 @@ export class StuckPods {
   }
 
   #isWritable({ desired, pausedUntil }: DesiredRow): boolean {
-    const stage = this.#ports.enforced()?.decisions.of(addonOf(desired.manifest)).stage;
-    return pausedUntil === undefined && stage !== "control-error" && stage !== "lagging";
+    const { situation, nodesAhead } = this.#ports.view;
+    const isInvalid = situation.requests.invalid.has(addonOf(desired.manifest));
+    return pausedUntil === undefined && !isInvalid && nodesAhead.length === 0;
   }
 
   /**

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { DesiredObject, DesiredSet } from "../../../engine/index.ts";
 import { PodTemplates } from "./pod-templates.ts";
-import { findUnreadConfig, type UnreadConfigSearch } from "./unread-config.ts";
+import { findUnreadConfig, type SetHistory } from "./unread-config.ts";
 
 function objectOf(kind: string, name: string, spec: object): DesiredObject {
   const body = JSON.stringify({ kind, spec });
@@ -32,15 +32,19 @@ it.each([
 ])("finds %s", async (_, history, readySeconds, expected) => {
   const revisions = [...history, "v9 z z"].map(objectsOf);
   const contentsOf = (revision: number) => revisions[revision - 1] ?? [];
-  const store = {
-    list: async () => revisions.map((_, at) => ({ revision: at + 1, time: new Date(at * 100_000).toISOString() })),
-    members: async (revision: number) => new Map(contentsOf(revision).map(({ key, manifest }) => [key, manifest])),
-    load: async (revision: number) => ({ contents: contentsOf(revision) }),
-  } as unknown as UnreadConfigSearch["store"];
+  const all = revisions.flat();
+  const stored: SetHistory = {
+    times: new Map(revisions.map((_, at) => [at + 1, at * 100_000])),
+    at(key, revision) {
+      const found = contentsOf(revision).find((each) => each.key === key);
+      return found && { member: { digest: found.manifest.digest, file: "net.yaml", role: "other" }, wasApplied: true };
+    },
+    load: async ({ digest }) => all.find(({ manifest }) => manifest.digest === digest)?.manifest,
+  };
   const active = contentsOf(history.length);
 
   const found = await findUnreadConfig(active[0] as DesiredObject, {
-    ...{ store, templates: new PodTemplates(), target: history.length, signal: new AbortController().signal },
+    ...{ history: stored, templates: new PodTemplates(), target: history.length, signal: new AbortController().signal },
     desired: { objects: new Map(active.map((each) => [each.key, each])) } as unknown as DesiredSet,
     readySince: readySeconds.map((seconds) => seconds * 1_000),
   });

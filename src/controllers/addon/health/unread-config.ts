@@ -1,8 +1,9 @@
 // Finds, in the stored revisions, the configuration that has changed since a workload's Pods last started.
 import { type DesiredObject, type DesiredSet, isMounted, mentionsIn } from "../../../engine/index.ts";
-import type { RevisionStore, RevisionSummary } from "../../../history/index.ts";
-import { addonOf, treeOf } from "../../../manifest/index.ts";
+import { addonOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { fieldOf } from "../../../object/index.ts";
+import { entryAt, type Member } from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
 import type { PodTemplates } from "./pod-templates.ts";
 
 /** The ConfigMaps and Secrets that have changed since `revision`, with which a workload's Pods last started. */
@@ -11,9 +12,18 @@ export interface UnreadConfig {
   readonly objects: readonly DesiredObject[];
 }
 
+/** The kept revisions of a set. */
+export interface SetHistory {
+  /** When each was made, in milliseconds since the epoch. */
+  readonly times: ReadonlyMap<number, number>;
+  /** An object's member in a revision, and whether its add-on's version of that time was ever applied. */
+  at(key: string, revision: number): { readonly member: Member; readonly wasApplied: boolean } | undefined;
+  load(member: Member, signal: AbortSignal): Promise<ManifestObject | undefined>;
+}
+
 /** The inputs of {@link findUnreadConfig}. */
 export interface UnreadConfigSearch {
-  readonly store: Pick<RevisionStore, "list" | "members" | "load">;
+  readonly history: SetHistory;
   readonly templates: PodTemplates;
   readonly desired: DesiredSet;
   /** The revision that the workload was rolled back to. */
@@ -23,8 +33,24 @@ export interface UnreadConfigSearch {
   readonly signal: AbortSignal;
 }
 
-/** A revision is stored a moment after it was applied, so a Pod from just before it may already belong to it. */
+/** The clocks of the API server and Keelson may differ, so a Pod from just before a revision may already belong to it. */
 const MARGIN_MS = 3_000;
+
+/** The revisions in a set's state. */
+export function historyOf(view: SetView): SetHistory {
+  const { state, bodies } = view;
+  return {
+    times: new Map([...state.notes].map(([revision, { time }]) => [revision, Date.parse(time)])),
+    at(engineKey, revision) {
+      const key = view.keyOf(engineKey);
+      const owner = state.addons.get(state.inventory.get(key)?.addon ?? "");
+      const entry = owner && entryAt(owner, revision);
+      const member = entry?.version.manifests.members.get(key);
+      return member && { member, wasApplied: entry?.wasApplied === true };
+    },
+    load: async (member, signal) => (await bodies.load([member], signal))[0],
+  };
+}
 
 /** Undefined if the configuration is the same, or the revisions that would show a change are not stored any more. */
 export async function findUnreadConfig(
@@ -33,10 +59,10 @@ export async function findUnreadConfig(
 ): Promise<UnreadConfig | undefined> {
   const revision = await lastStart(workload, search);
   if (revision === undefined) return undefined;
-  const then = await search.store.members(revision, search.signal);
+  const digestThen = (key: string): string | undefined => search.history.at(key, revision)?.member.digest;
   const changed = [...search.desired.objects.values()].filter(
     ({ key, ref, mode, manifest }) =>
-      isMounted(ref) && mode === "Reconcile" && (then.get(key)?.digest ?? manifest.digest) !== manifest.digest,
+      isMounted(ref) && mode === "Reconcile" && (digestThen(key) ?? manifest.digest) !== manifest.digest,
   );
   const names = new Set(mentionsIn(fieldOf(treeOf(workload.manifest).spec, "template")));
   const mounted = changed.filter(
@@ -53,31 +79,26 @@ export async function findUnreadConfig(
  * is still ready, or else the one that introduced the Pod template.
  */
 async function lastStart(workload: DesiredObject, search: UnreadConfigSearch): Promise<number | undefined> {
-  const { store, target, readySince, signal } = search;
-  const all = await store.list(signal);
-  const timeOf = (summary: RevisionSummary | undefined): number =>
-    summary === undefined ? Number.POSITIVE_INFINITY : Date.parse(summary.time);
-  const same = new Set([workload.manifest.digest]);
+  const { history, target, readySince } = search;
+  const newestFirst = [...history.times].filter(([revision]) => revision <= target).sort(([a], [b]) => b - a);
   let found: number | undefined;
-  for (const [at, summary] of [...all.entries()].toReversed()) {
-    const { revision, unapplied = [], stuckWorkloads = [] } = summary;
-    if (revision > target || [...unapplied, ...stuckWorkloads].includes(addonOf(workload.manifest))) continue;
-    const digest = (await store.members(revision, signal)).get(workload.key)?.digest;
-    if (digest === undefined || !(same.has(digest) || (await hasSameTemplate(workload, revision, search)))) break;
-    same.add(digest);
+  for (const [revision, time] of newestFirst) {
+    const then = history.at(workload.key, revision);
+    if (then?.wasApplied === false) continue;
+    if (then === undefined || !(await hasSameTemplate(workload, then.member, search))) break;
     found = revision;
     // After a gap in the history, it is unknown until when a revision was active.
-    const next = all[at + 1]?.revision === revision + 1 ? all[at + 1] : summary;
-    if (readySince.some((since) => since >= timeOf(summary) && since + MARGIN_MS < timeOf(next))) break;
+    const until = history.times.get(revision + 1) ?? time;
+    if (readySince.some((since) => since >= time && since + MARGIN_MS < until)) break;
   }
   return found;
 }
 
 async function hasSameTemplate(
   workload: DesiredObject,
-  revision: number,
-  { store, templates, signal }: UnreadConfigSearch,
+  member: Member,
+  { history, templates, signal }: UnreadConfigSearch,
 ): Promise<boolean> {
-  const stored = (await store.load(revision, signal)).contents.find(({ key }) => key === workload.key);
-  return stored !== undefined && templates.of(stored)?.digest === templates.of(workload)?.digest;
+  const manifest = member.digest === workload.manifest.digest ? workload.manifest : await history.load(member, signal);
+  return manifest !== undefined && templates.of({ ...workload, manifest })?.digest === templates.of(workload)?.digest;
 }
