@@ -5,8 +5,7 @@ import { inOwnNamespace } from "../kube/index.ts";
 import type { KubeObject } from "../object/index.ts";
 import type { Pack } from "./pack.ts";
 import { unpackLines, unpackText } from "./pack.ts";
-import type { PackRef } from "./revision-index.ts";
-import type { PackKind } from "./revision-secrets.ts";
+import type { PackKind, PackRef } from "./revision-secrets.ts";
 import { chunkName, chunkSecret, packedValueOf, packOf, packSelector, SECRETS } from "./revision-secrets.ts";
 
 /** Locates the Secrets that Keelson stores for an add-on set. */

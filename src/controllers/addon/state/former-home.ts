@@ -5,10 +5,11 @@ import { importRevisions } from "../../../history/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
 import { suspendingEntries } from "./control.ts";
+import { encodeFormerState, formerStateOf, SAME_SOURCE } from "./former-state.ts";
 import { InstanceGuard } from "./guard.ts";
 import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
 import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
-import { encodeState, SAME_SOURCE, type SavedState, STATE_KEY, STATUS_KEY, savedStateOf } from "./saved-state.ts";
+import { STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 
 // Keelson release a8975de kept its state in kube-system, which other clients can write to. State that is imported from
 // there is untrusted: it can block prunes and suspend writes, but never causes an object to be applied.
@@ -26,7 +27,8 @@ export interface MovePorts {
 
 /** The state that an older Keelson release left in kube-system. */
 export interface FormerState {
-  readonly state: SavedState | undefined;
+  /** What may be trusted of its saved state, encoded. */
+  readonly saved: string | undefined;
   /** The entries to import from the old control ConfigMap. See `suspendingEntries`. */
   readonly control: Readonly<Record<string, string>>;
 }
@@ -48,7 +50,7 @@ export async function moveIn(ports: MovePorts, signal: AbortSignal): Promise<voi
     former = (await readFormer(ports, signal)) ?? former;
   }
   const hasState = own?.data[STATE_KEY] !== undefined;
-  await importFormer(ports, former !== undefined && hasState ? { ...former, state: undefined } : former, signal);
+  await importFormer(ports, former !== undefined && hasState ? { ...former, saved: undefined } : former, signal);
 }
 
 /**
@@ -60,7 +62,7 @@ export async function readFormer(ports: MovePorts, signal: AbortSignal): Promise
   const stored = await ifAllowed("holds", readOwn(ports.client, statusConfigMap, signal), ports);
   if (stored === undefined) return undefined;
   const control = await ifAllowed("pauses", readOwn(ports.client, controlConfigMap, signal), ports);
-  return { state: holdsOf(stored, ports.path), control: control === undefined ? {} : suspendingEntries(control) };
+  return { saved: holdsOf(stored, ports.path), control: control === undefined ? {} : suspendingEntries(control) };
 }
 
 /** Copies an older Keelson release's state from kube-system to keelson-system, and records that the import is done. */
@@ -83,7 +85,7 @@ export async function importFormer(
       "the pauses and the rollback of an older release still suspend writes: see keelson status, and end them with keelson unpause and keelson resume";
     changeLog.report({ key: "imported", level: "warn", message });
   }
-  const data = former?.state === undefined ? {} : { [STATE_KEY]: encodeState(former.state) };
+  const data = former?.saved === undefined ? {} : { [STATE_KEY]: former.saved };
   await writeOwn(client, names.statusConfigMap, {
     data,
     annotations: { [IMPORTED]: new Date(clock.now()).toISOString() },
@@ -121,20 +123,12 @@ function formerNames(names: SetNames): SetNames {
  * Prunes are normally blocked after a switch to another source. Upgrading Keelson does not count as a switch if the old
  * release read the same directory. So if a file was removed during the upgrade, its objects are pruned as usual.
  */
-function holdsOf(stored: OwnConfigMap, path: string | undefined): SavedState | undefined {
-  const state = savedStateOf(stored.data);
+function holdsOf(stored: OwnConfigMap, path: string | undefined): string | undefined {
+  const state = formerStateOf(stored.data[STATE_KEY]);
   if (state === undefined) return undefined;
-  const missing = state.missing.missing.map((each) => ({
-    key: each.key,
-    sinceEmpty: each.sinceEmpty,
-    knownBroken: [],
-  }));
-  const holds = { kinds: state.kinds, confirmed: [], missing: { ...state.missing, broken: [], missing } };
+  const missing = state.missing.missing.map(({ key, sinceEmpty }) => ({ key, sinceEmpty, needsConfirmation: true }));
   const status = v.safeParse(STATUS, stored.data[STATUS_KEY]);
-  if (!status.success || status.output.path !== path || state.missing.wasEmpty) return holds;
-  const left = [["", -1, missing.map(({ key }) => key)]] as const;
-  return {
-    ...holds,
-    source: { source: SAME_SOURCE, set: 0, known: 0, since: { "other source": 0 }, mounts: [], left },
-  };
+  const isSame = status.success && status.output.path === path && !state.missing.wasEmpty;
+  const source = { source: isSame ? SAME_SOURCE : "", since: {}, mounts: [], left: [] };
+  return encodeFormerState({ kinds: state.kinds, missing: { wasEmpty: false, missing }, source });
 }
