@@ -35,7 +35,7 @@ export class PruneMemory {
     const { source, clock, objects, inventory } = this.#situation;
     // Discard the confirmed deletions of objects that are desired again, so that a later removal is evaluated from scratch.
     for (const row of this.confirmations.size > 0 ? objects.all : [])
-      if (row.desired !== undefined && row.live !== undefined) this.confirmations.delete(row.live.uid);
+      if (desired.objects.has(row.key) && row.live !== undefined) this.confirmations.delete(row.live.uid);
     // A `source` knows better which objects its errors may hide.
     inventory.advance(source === undefined ? desired : { ...desired, broken: [], isEmpty: false }, clock.monotonic());
   }

@@ -26,7 +26,6 @@ const STUCK: Partial<Record<Reason["kind"], string>> = {
   "pin-refused": "is pinned to a revision that would replace a generated value",
   rejected: "has a rejected version: keelson resume allows it",
   lagging: "is not rendered, because the leader lacks its files",
-  "needs-adoption": "waits for keelson adopt",
 };
 
 /** What keeps an add-on from running its files, or its pinned version. Never empty. */
