@@ -30,19 +30,14 @@ export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object
 export { OverrideStore, type StoredOverrides } from "./override-store.ts";
 export { packLines } from "./pack.ts";
 export type {
-  Attempt,
   Capabilities,
-  EarlierRender,
   HookEvent,
   HookFailure,
   HookRef,
   HookRun,
-  PackageRecord,
   Render,
   RenderDetails,
 } from "./package-record.ts";
-export { renderId } from "./render-head.ts";
-export { RenderStore } from "./render-store.ts";
 export type { RevisionSource } from "./revision.ts";
 export {
   compareSets,
@@ -59,9 +54,8 @@ export {
   setDigest,
 } from "./revision.ts";
 export { diffRevisions, maskOfRevisions, type RevisionChange } from "./revision-diff.ts";
-export type { IndexEntry, PackRef } from "./revision-index.ts";
-export { addonOfEntry } from "./revision-index.ts";
-export { failuresName, overridesName, renderName, SECRETS } from "./revision-secrets.ts";
-export { ifUnreadable, type RevisionDraft, RevisionStore, type RevisionStoreOptions } from "./revision-store.ts";
+export { failuresName, IMPORTED_ANNOTATION, overridesName, ownSelector, type PackRef, packedValueOf, renderName, revisionSelector, SECRETS } from "./revision-secrets.ts";
 export { SecretStore } from "./secret-store.ts";
 export { unservedKinds } from "./served.ts";
+export { renderId } from "./render-id.ts";
+export { chunkName, packSelector } from "./revision-secrets.ts";

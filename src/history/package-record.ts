@@ -2,96 +2,6 @@ import type { ManifestObject } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { ChartVersion, Expiry } from "../render/index.ts";
 import type { InputParts } from "../source/index.ts";
-import type { PackRef } from "./revision-index.ts";
-
-/**
- * Everything that is stored about one package. Each update of the record is a single write, so a new leader can always
- * continue from the stored state.
- */
-export interface PackageRecord<R = Render> {
-  readonly name: string;
-  /** The render (the package's rendered objects) that Keelson reconciles, unless the add-on is pinned to a stored revision. */
-  readonly active?: R | undefined;
-  /** The new render, which becomes active once its pre-install or pre-upgrade hooks have succeeded. */
-  readonly next?: R | undefined;
-  readonly run?: HookRun | undefined;
-  /**
-   * The chart's renders that were active before `active`, oldest first. An add-on that is pinned to a stored revision uses
-   * one of these renders.
-   */
-  readonly earlier?: readonly EarlierRender[] | undefined;
-  /** The most recent upgrades that were never applied, because a newer version superseded them. Oldest first. */
-  readonly attempts?: readonly Attempt[] | undefined;
-  /** The package is `Unmanaged`, so its objects are being orphaned. This continues even if the package's folder is removed. */
-  readonly isOrphaning?: boolean | undefined;
-  /** The package's `keelson.yaml` has `keelson.dev/prune: confirm`, or had it when the package was removed. */
-  readonly confirmsRemoval?: boolean | undefined;
-  /**
-   * The package was uninstalled. An uninstall keeps volumes, and their data may need the chart's generated passwords. Those
-   * passwords are in `active`, so `active` is kept too.
-   */
-  readonly isUninstalled?: boolean | undefined;
-  /** The package is uninstalled, but some deletions are held. Its hook objects stay until those deletions are done. */
-  readonly owesCleanup?: boolean | undefined;
-  /**
-   * The keys of the Secrets to keep although the chart no longer renders them. If an upgrade removes both a volume and a
-   * Secret with a generated password, the password may still be needed to access the volume's data. See
-   * `RenderDetails.generatedSecrets`.
-   */
-  readonly leftPasswords?: readonly string[] | undefined;
-  /** The record's Secret was restored from a backup, and may be older than the objects. This flag is never stored. */
-  readonly isRestored?: boolean | undefined;
-  /**
-   * For a record that was restored from a backup: when Keelson checked it against the live objects, in milliseconds since
-   * the epoch.
-   */
-  readonly verifiedAt?: number | undefined;
-  /** The package's objects have been applied, so the next change is an upgrade. */
-  readonly isInstalled: boolean;
-  /** Some post-install or post-upgrade hooks of the active render have not run yet. */
-  readonly owesHooks?: boolean | undefined;
-  /**
-   * Keelson is taking over a Helm release: the active render was copied from that release. Helm still lists the release, and
-   * Keelson has not applied anything yet.
-   */
-  readonly isMigrating?: boolean | undefined;
-  /** The time of the last `keelson refresh` that was carried out. */
-  readonly refreshed?: number | undefined;
-  /**
-   * Maps the digest of a package's files to an earlier digest (an alias) to use instead. For example, moving a value from a
-   * values file to a ConfigMap changes the files, but not the merged chart values. Keelson treats this as the same version.
-   * It keeps using the earlier digest, because pins, revisions and other nodes already refer to it.
-   */
-  readonly aliases?: Readonly<Record<Digest, Digest>> | undefined;
-  /** The uid of the package's Namespace when its hooks last ran. */
-  readonly namespaceUid?: string | undefined;
-  /** The Namespace has this other uid now, and its objects were not restored. `doubt` is set if some of them were. */
-  readonly lostNamespace?: { readonly uid: string; readonly doubt?: string | undefined } | undefined;
-  /** The objects that the package's hooks may have left in the cluster. */
-  readonly hookObjects?: readonly HookRef[] | undefined;
-}
-
-/**
- * A previously active render of the package, without its objects. They are loaded on demand from the Secrets that `pack`
- * refers to.
- */
-export interface EarlierRender extends RenderDetails {
-  readonly pack: PackRef;
-  /**
-   * The id that its objects had with the overrides applied, if any override changed them. It identifies the render in a
-   * revision of an earlier Keelson release, which stores only the overridden objects.
-   */
-  readonly overriddenId?: Digest | undefined;
-}
-
-/** An upgrade whose pre-upgrade hooks did not succeed. */
-export interface Attempt {
-  /** The time at which a newer version replaced this upgrade, in milliseconds since the epoch. */
-  readonly at: number;
-  readonly chart?: ChartVersion | undefined;
-  /** The error of the failed hook. Absent if the upgrade was abandoned without a hook failure. */
-  readonly failure?: string | undefined;
-}
 
 /** A reference to an object that a hook creates. `namespace` is ignored for a cluster-scoped kind. */
 export interface HookRef {
@@ -105,13 +15,17 @@ export interface HookRef {
 export interface Render extends RenderDetails {
   readonly objects: readonly ManifestObject[];
   readonly hooks: readonly ManifestObject[];
+  /** The objects that have generated or looked-up values, by identity. Undefined if that is not known. */
+  readonly generated?: ReadonlySet<string> | undefined;
+  /** The uid of the live object from which each object has copied those values. */
+  readonly inherited?: ReadonlyMap<string, string> | undefined;
 }
 
 /** A render's metadata, without its objects. */
 export interface RenderDetails {
   /** The package's folder, relative to the source directory. */
   readonly folder: string;
-  /** The digest of the package's files and values that were rendered, or an alias of it: see `PackageRecord.aliases`. */
+  /** The digest of the package's files and values that were rendered. */
   readonly input: Digest;
   /** Like `input`, but computed after the chart values from all sources are merged. Default: `input`. */
   readonly merged?: Digest | undefined;
@@ -125,13 +39,8 @@ export interface RenderDetails {
   /** The number of files in the package when it was rendered. */
   readonly files?: number | undefined;
   /**
-   * How far this render's hooks had run when a newer version of the package interrupted them. The hooks resume if the
-   * source returns to this version.
-   */
-  readonly progress?: HookRun | undefined;
-  /**
-   * The digest of the package's current files, computed the way older Keelson releases compute it. It is stored in case an
-   * instance of an older release becomes the leader. Absent if an older release stored the render.
+   * The digest of every byte of the package's files. Absent if an older Keelson release stored the render, whose `input` is
+   * such a digest.
    */
   readonly legacyInput?: Digest | undefined;
   /** The package's `keelson.yaml` sets `hooks: Skip`. */
@@ -195,6 +104,12 @@ export interface RenderDetails {
    * ConfigMap that provided them is deleted.
    */
   readonly optionalValues?: Readonly<Record<string, string>> | undefined;
+  /** The keys of its PersistentVolumeClaims, and of its StatefulSets that have claim templates. */
+  readonly volumes?: readonly string[] | undefined;
+  /** It is a copy of what a failed `helm install` has left, so the next render is an installation. */
+  readonly isFailedInstall?: boolean | undefined;
+  /** It installs the package again, so the recorded uid of the Namespace ends when it becomes active. */
+  readonly resetsNamespace?: boolean | undefined;
 }
 
 /** The cluster properties that a chart can read through `.Capabilities`. */

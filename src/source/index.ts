@@ -57,7 +57,7 @@ export {
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt, readKustomization } from "./packages/kustomization-files.ts";
-export { namesObject, protectsObject } from "./packages/named-objects.ts";
+export { namedObjects, protectsObject } from "./packages/named-objects.ts";
 export {
   isSharedPath,
   kustomizationIn,
@@ -71,7 +71,7 @@ export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";
 export { describeValueSources, valueLeaves } from "./packages/value-sources.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
-export { isFromCrds, renderManifests, withPackages } from "./packages/with-packages.ts";
+export { isFromCrds, renderManifests, missingNamespaces, withPackages } from "./packages/with-packages.ts";
 export { confidentialValues } from "./sops/confidential-values.ts";
 export { describeCiphertext, mayHaveEncodedCiphertext } from "./sops/hidden-ciphertext.ts";
 export type { SopsOptions } from "./sops/run-sops.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
-import { namesObject, protectsObject } from "./named-objects.ts";
+import { namedObjects, protectsObject } from "./named-objects.ts";
 
 const SETTINGS = { kind: "ConfigMap", name: "settings" };
 
@@ -23,21 +23,15 @@ test.each([
   ["another kind", "kind: Secret\nmetadata: {name: settings}\n---\nkind: ConfigMap\nmetadata: {name: a}", false],
   ["a name that a template continues", "kind: ConfigMap\nmetadata:\n  name: settings{{ .a }}\n", false],
   ["the name outside metadata", "kind: ConfigMap\nmetadata:\n  name: a\ndata:\n  name: settings\n", false],
-])("namesObject reads %s", (_, text, isNamed) => {
-  expect(
-    namesObject(
-      treeOf(() => Buffer.from(text)),
-      SETTINGS,
-    ),
-  ).toBe(isNamed);
+])("namedObjects reads %s", (_, text, isNamed) => {
+  expect(namedObjects(treeOf(() => Buffer.from(text))).includes(`${SETTINGS.kind} ${SETTINGS.name}`)).toBe(isNamed);
 });
 
-test("a file that has changed since the snapshot may name any object", () => {
+test("a file that has changed since the snapshot is left to the next one", () => {
   const read = (): never => {
     throw new FileError("ENOENT", "gone");
   };
-  expect(namesObject(treeOf(read), SETTINGS)).toBe(true);
-  expect(namesObject(treeOf(read, "chart/README.md"), SETTINGS)).toBe(false);
+  expect(namedObjects(treeOf(read))).toEqual([]);
 });
 
 const KEEP = "    helm.sh/resource-policy: keep\n";

@@ -15,9 +15,14 @@ const COMMENT = /(?:^|[ \t])#.*/gm;
 /** Maps each document of a file to the keys that protect it. A document is `KIND NAME`, or only `KIND` if a template builds its name. */
 type Documents = ReadonlyMap<string, readonly string[]>;
 
-/** Whether a YAML file of the package has a document with this literal `kind` and `metadata.name`. */
-export function namesObject(tree: PackageFiles, { kind, name }: Pick<ManifestObject, "kind" | "name">): boolean {
-  return search(tree, (documents) => documents.has(`${kind} ${name}`)) ?? true;
+/** The objects whose `kind` and `metadata.name` are literal in a YAML file of the package, each as `KIND NAME`. */
+export function namedObjects(tree: PackageFiles): readonly string[] {
+  const names: string[] = [];
+  search(tree, (documents) => {
+    for (const each of documents.keys()) if (each.includes(" ")) names.push(each);
+    return false;
+  });
+  return names;
 }
 
 /**

@@ -58,8 +58,8 @@ export function isFromCrds({ origin }: { readonly origin: { readonly file: strin
  * Generates a Namespace object for each package whose namespace no manifest declares. These objects have the mode
  * EnsureExists, so they are created if missing and never deleted.
  */
-function missingNamespaces(
-  packages: readonly PackageContent[],
+export function missingNamespaces(
+  packages: readonly Pick<PackageContent, "folder" | "objects">[],
   objects: readonly ManifestObject[],
 ): readonly ManifestObject[] {
   const declared = objects.filter(

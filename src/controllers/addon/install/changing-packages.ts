@@ -17,8 +17,6 @@ interface Seen {
   readonly awaitsOverridesUntil?: number | undefined;
   /** The package has not changed since the process started. */
   readonly isInitial: boolean;
-  /** See {@link ChangingPackages.check}. */
-  readonly isArriving: boolean;
 }
 
 /**
@@ -51,37 +49,17 @@ export class ChangingPackages {
   }
 
   /**
-   * Whether a package may still be incomplete (see {@link isBeingWritten}), and whether it is arriving. It is arriving if it
-   * has just been added to the directory or has returned to it, and its files are still being written. After a rollback, a
-   * package that matches its last `render` is arriving for the whole wait. So is one that may match once its values arrive.
-   */
-  check(
-    found: FoundPackage,
-    render: RenderDetails | undefined,
-    isRolledBack: boolean,
-  ): { readonly isBeingWritten: boolean; readonly isArriving: boolean } {
-    const isBeingWritten = this.isBeingWritten(found, render, isRolledBack);
-    const seen = this.#seen?.get(found.name ?? "");
-    if (seen?.isArriving !== true) return { isBeingWritten, isArriving: false };
-    const mayMatch = render?.input === found.input || (isRolledBack && found.kind !== "valid");
-    const isArriving = isBeingWritten && (mayMatch || this.#hasUnsettledFiles(found));
-    this.#seen?.set(found.name ?? "", { ...seen, isArriving });
-    return { isBeingWritten, isArriving };
-  }
-
-  /**
    * Whether a package may still be incomplete. It normally counts as complete once its files and values have been unchanged
    * for `settleMs`. A `valuesFrom` object that is missing meanwhile is no error yet, because it may still arrive. `found`
    * must include the values of `valuesFrom`.
    *
-   * An input that matches the last `render` needs no such wait, unless a rollback has replaced that render. The match may be
-   * an accident, for example of new files and old values, and would then bring the render back.
+   * An input that matches the active `render` needs no such wait.
    */
-  isBeingWritten(found: FoundPackage, render: RenderDetails | undefined, isRolledBack = false): boolean {
+  isBeingWritten(found: FoundPackage, render: Pick<RenderDetails, "input" | "files"> | undefined): boolean {
     const seen = this.#withInput(found);
     if (this.#hasUnsettledFiles(found)) return true;
     if (seen?.files === undefined) return false;
-    if ((render?.input === found.input && !isRolledBack) || this.#clock.monotonic() >= waitsUntil(seen)) return false;
+    if (render?.input === found.input || this.#clock.monotonic() >= waitsUntil(seen)) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
     // render, which suggests an unfinished copy. Also wait for missing values, because the directory may declare them.
     return !seen.isInitial || found.kind !== "valid" || seen.files < (render?.files ?? 0);
@@ -101,9 +79,8 @@ export class ChangingPackages {
     const before = this.#seen?.get(found.name ?? "");
     const [content, files] = found.kind === "valid" ? [found.legacyInput, found.tree?.size] : [found.input, undefined];
     const isInitial = this.#seen === undefined;
-    const isArriving = before?.isArriving ?? !isInitial;
     if (before?.content === content) return before;
-    return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial, isArriving };
+    return { content, files, settlesAt: this.#clock.monotonic() + this.#settleMs, isInitial };
   }
 
   /** Extends a package's wait while an override is being written or removed, because that may belong to the same copy. */

@@ -1,26 +1,23 @@
-import { type Clock, linkedController, throwIfAborted, waitFor, withTimeout } from "../../../async/index.ts";
+import { linkedController, throwIfAborted, waitFor, withTimeout } from "../../../async/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
-import { type ApiResource, defineResource, type KubeReader, Reflector } from "../../../kube/index.ts";
-import { isJsonObject, type KubeObject, type ObjectRef, parseJson, refKey } from "../../../object/index.ts";
+import { type ApiResource, defineResource, Reflector } from "../../../kube/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import {
+  equalJson,
+  isJsonObject,
+  type KubeObject,
+  MODE_LABEL,
+  type ObjectRef,
+  parseJson,
+  refKey,
+} from "../../../object/index.ts";
 import type { FoundPackage, OptionalValues, ValuesObject, ValuesReference } from "../../../source/index.ts";
 import { referencesOf, withClusterValues } from "../../../source/index.ts";
-import type { DirectoryEvidence } from "../candidates/directory-evidence.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
-import type { LiveObjects } from "./live-objects.ts";
-import { identified } from "./record-sync.ts";
+import { identified } from "./inputs.ts";
+import type { PackagesPorts } from "./ports.ts";
 
-/** The dependencies of {@link ClusterValues}. */
-export interface ClusterValuesPorts {
-  readonly client: KubeReader;
-  readonly clock: Clock;
-  /** Whether Keelson reconciles once and exits. If so, each object is read once, which needs no permission to watch. */
-  readonly isSinglePass: boolean;
-  readonly live: Pick<LiveObjects, "desired">;
-  readonly evidence: Pick<DirectoryEvidence, "fileOf" | "invalidFiles">;
-  readonly onChange: () => void;
-  /** Ends all watches. */
-  readonly signal: AbortSignal;
-}
+type ClusterValuesPorts = Pick<PackagesPorts, "view" | "client" | "clock" | "isSinglePass" | "onChange" | "signal">;
 
 interface Followed {
   object: ValuesObject;
@@ -56,7 +53,8 @@ export class ClusterValues {
     const declared = referencesOf(found)
       .map((each) => this.#declared(each)?.digest ?? this.#hidingFile(each))
       .join();
-    if (known !== undefined && known.last === last && known.declared === declared) return known.result;
+    if (known !== undefined && equalJson(known.last ?? {}, last ?? {}) && known.declared === declared)
+      return known.result;
     const resolved = withClusterValues(found, (each) => this.#objectOf(each), last);
     const result = resolved.kind === "valid" ? identified(resolved) : resolved;
     this.#resolved.set(found, { last, declared, result });
@@ -93,21 +91,27 @@ export class ClusterValues {
     if (file !== undefined)
       return { kind: "unreadable", message: `${file} declared it, and is now empty or has an error: fix that file` };
     if (declared === undefined || live.kind === "unreadable") return live;
-    if (declared.mode !== "Reconcile" && (declared.mode !== "EnsureExists" || live.kind === "found")) return live;
-    const { initial, body } = declared.manifest;
+    if (declared.labels[MODE_LABEL] === "EnsureExists" && live.kind === "found") return live;
+    const { initial, body } = declared;
     const own = dataOf(parseJson(live.kind === "missing" ? (initial ?? body) : body) as KubeObject, reference);
     return { kind: "found", data: new Map([...(live.kind === "found" ? live.data : []), ...own]) };
   }
 
-  #declared(reference: ValuesReference): ReturnType<LiveObjects["desired"]> {
-    return this.#ports.live.desired(keyOf(reference));
+  /** The manifest that Keelson applies to an object: that of the files, unless a rollback has replaced it or it is paused. */
+  #declared(reference: ValuesReference): ManifestObject | undefined {
+    const [{ view }, key] = [this.#ports, keyOf(reference)];
+    if (view.rowOf(key)?.decision.kind === "paused") return undefined;
+    const item = view.state.inventory.get(key);
+    const isRolledBack = view.state.addons.get(item?.addon ?? "")?.history.at(-1)?.restores !== undefined;
+    if (isRolledBack) return item?.removal === undefined ? view.bodies.get(item?.member) : undefined;
+    const offered = view.offered.objects.get(key);
+    return offered?.mode === "Reconcile" || offered?.mode === "EnsureExists" ? offered.manifest : undefined;
   }
 
-  /** The file that last declared an object, if the object is missing from the source and that file is invalid. */
+  /** The file that last declared an object, if an error in it hides the object. */
   #hidingFile(reference: ValuesReference): string | undefined {
-    const { evidence } = this.#ports;
-    const file = evidence.fileOf(refOf(reference));
-    return file !== undefined && evidence.invalidFiles.has(file) ? file : undefined;
+    const { member, removal } = this.#ports.view.state.inventory.get(keyOf(reference)) ?? {};
+    return member?.isUnread === true && removal === undefined ? member.file : undefined;
   }
 
   #start(reference: ValuesReference): Promise<void> {

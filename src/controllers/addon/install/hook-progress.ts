@@ -27,7 +27,7 @@ type Progress = HookOutcome | { readonly kind: "pending" | "ready" };
 
 interface WaitContext extends Term {
   readonly clock: Clock;
-  /** The Pod's state as stored in the package's record. */
+  /** The Pod's state as stored in the attempt. */
   readonly pod: HookRun["pod"];
   readonly isSuperseded: () => boolean;
 }

@@ -1,25 +1,25 @@
 import { expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import type { PackageRecord } from "../../../history/index.ts";
-import type { PackageView } from "../candidates/package-view.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
+
+const WEBHOOK = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/w";
 
 it("withholds a new webhook until the other packages have made no progress for two minutes", async () => {
   const clock = new ManualClock();
-  const webhooks = new NewWebhooks(clock);
-  const objects = [{ kind: "ValidatingWebhookConfiguration", name: "w" }];
-  const install = (name: string, of: unknown) =>
-    webhooks.onSaved({ name, active: { objects: of } } as PackageRecord, { name } as PackageRecord);
-  const rendering = [{ step: { kind: "render" }, state: { record: { name: "slow" } } }] as never;
-  const isWithheld = () =>
-    webhooks.filter({ name: "policy", objects } as unknown as PackageView, () => rendering).objects.length === 0;
-  install("policy", objects);
+  const view = { rowOf: () => undefined, choiceOf: () => ({ render: { purpose: "files" } }) };
+  const steps = { progressAt: clock.monotonic(), ended: 1, running: new Map(), failureOf: () => undefined };
+  const webhooks = new NewWebhooks({ clock, view } as never, steps as never);
+  const history = [{ version: { manifests: { members: new Map([[WEBHOOK, {}]]) } } }];
+  const packages = [
+    { name: "policy", addon: { history } },
+    { name: "slow", addon: { history: [] } },
+  ] as never;
 
   await clock.advance(100_000);
-  install("other", []);
+  steps.progressAt = clock.monotonic();
   await clock.advance(100_000);
-  expect(isWithheld()).toBe(true);
+  expect([...webhooks.withheldIn(packages)]).toEqual([WEBHOOK]);
 
   await clock.advance(20_000);
-  expect(isWithheld()).toBe(false);
+  expect([...webhooks.withheldIn(packages)]).toEqual([]);
 });

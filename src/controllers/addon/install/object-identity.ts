@@ -1,10 +1,8 @@
 // Identifies an object across the renders of one package. Pure.
-import { type ManifestObject, namespaceOf } from "../../../manifest/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import { identityOf } from "../stored/rendered.ts";
 
-/** The key that identifies an object within its package. */
-export function identityOf(object: ManifestObject): string {
-  return `${object.kind} ${namespaceOf(object)} ${object.name}`;
-}
+export { identityOf };
 
 /** Objects by {@link identityOf}. */
 export function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {

@@ -1,16 +1,27 @@
-import type { HookEvent, PackageRecord, Render } from "../../../history/index.ts";
+// What a plan shows about a chart besides its objects. Does no I/O.
+import type { Render } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { type Digest, formatPath } from "../../../object/index.ts";
+import { type Digest, digestOf, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
-import { inputKey } from "../versions/digests.ts";
-import { isSameRender } from "./kept-versions.ts";
-import { isSuperseded, obstacleOf, waitsForUnpause } from "./next-step.ts";
+import {
+  type Addon,
+  type HookPhase,
+  isFrozen,
+  pinOf,
+  renderOf,
+  type Render as Stored,
+  tasksOf,
+  wantedOf,
+} from "../core/index.ts";
+import { eventOf } from "../stored/rendered.ts";
+import { hookNames, hooksOf, jobOf } from "./hooks.ts";
+import type { IdentifiedPackage } from "./inputs.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
-import type { PackageState } from "./package-view.ts";
-import { isLeftPassword, passwordsLeftBy } from "./passwords.ts";
-import { mergedOf, synced } from "./record-sync.ts";
-import { afterHooks, hookNames, hooksToRun, isRemoval, latestOf, postEventOf } from "./records.ts";
+import type { ResolvedPackage } from "./package-files.ts";
+import type { PackagesPorts } from "./ports.ts";
+import type { Preview } from "./render-steps.ts";
+import { activeRender, cachedRender, lastRender, openRender } from "./stored-render.ts";
 
 /** The steps that reconciling a chart would run, apart from applying its objects. */
 export interface PackagePlan {
@@ -42,108 +53,141 @@ export interface PackagePlan {
   readonly paused?: true;
 }
 
-/** The plan for one package. Undefined if the package is not a chart, or has nothing to do. Pure. */
-export function planOf(state: PackageState, previewed: PackageRecord): PackagePlan | undefined {
-  const [{ record, situation, error }, { name, run }, render] = [state, previewed, latestOf(previewed)];
-  const { found, isFollowing, isPaused } = situation;
+/** A package during a plan. */
+export interface Planned {
+  readonly ports: PackagesPorts;
+  readonly name: string;
+  readonly found: ResolvedPackage | undefined;
+  readonly preview: Preview | undefined;
+  readonly hasFailed: boolean;
+}
+
+/** A render that has yet to be installed, with the hooks that have run. */
+interface Pending {
+  readonly render: Render;
+  readonly isUpgrade: boolean;
+  /** Undefined if no hook runs. */
+  readonly done: Readonly<Partial<Record<HookPhase, number>>> | undefined;
+  /** What another tool runs, if the package takes that over. */
+  readonly adopted: Render | undefined;
+}
+
+/** The plan for one package. Undefined if the package is not a chart, or has nothing to do. */
+export function planOf(planned: Planned): PackagePlan | undefined {
+  const { ports, name, found } = planned;
+  const { situation, control } = ports.view;
+  const [before, addon] = [ports.stored().addons.get(name), situation.state.addons.get(name)];
   // No hook runs while the package is pinned.
-  if (!isFollowing || render?.chart === undefined) return undefined;
-  if (found === undefined ? !isRemoval(run) : isUnchanged(record, previewed)) return undefined;
-  // The files have changed but were not rendered, for example because they are rejected. The remaining hooks will not run.
-  const isStored = render === latestOf(record) && run?.id === record.run?.id;
-  if (isStored && found !== undefined && isSuperseded(record, situation)) return undefined;
-  const events = eventsOf(previewed);
+  if (addon === undefined || pinOf(situation, name) !== undefined || found?.kind === "invalid") return undefined;
+  const pending =
+    found === undefined ? pendingUninstall(planned, before, addon) : pendingChange(planned, before, addon);
+  if (pending?.render.chart === undefined) return undefined;
+  const { render, isUpgrade, done } = pending;
+  const isSkipped =
+    addon.settings.skipsHooks || (found !== undefined && isUpgrade && addon.settings.mode === "EnsureExists");
+  const phases: readonly HookPhase[] = found === undefined ? ["pre-delete", "post-delete"] : ["pre", "post"];
+  const owed =
+    isSkipped || done === undefined
+      ? []
+      : phases.map((phase) => [eventOf(phase, isUpgrade), done[phase] ?? 0] as const);
+  const job = before?.attempt && jobOf(before.attempt, ports.clock.now(), control.packages?.get(name)?.retry);
+  const isBackingOff = job?.status === "failed" && planned.preview === undefined && !isSkipped;
+  const hooks = owed.flatMap(([event, count]) => hooksOf(render, event).slice(count));
   return {
     name,
-    chart: render.chart,
-    ...(found === undefined
-      ? { action: "uninstall", generated: [] }
-      : changeOf(render, previewed, { ...state, found })),
-    ...((error ?? run?.failure) !== undefined && { failed: true }),
-    ...(isPaused && { paused: true }),
-    hooks: hookNames(render, events).slice(run?.done),
+    chart: pending.render.chart,
+    ...(found === undefined ? { action: "uninstall", generated: [] } : changeOf(pending, hooks, { ...planned, found })),
+    ...((planned.hasFailed || isBackingOff) && { failed: true }),
+    ...(isFrozen(situation, name) && { paused: true }),
+    hooks: owed.flatMap(([event, count]) => hookNames(render, [event]).slice(count)),
   };
 }
 
-/** The events whose hooks have yet to run. */
-function eventsOf({ run, next }: PackageRecord): readonly HookEvent[] {
-  if (run?.event === "pre-delete") return ["pre-delete", "post-delete"];
-  return run === undefined ? [] : [run.event, ...(next === undefined ? [] : [postEventOf(run.event)])];
+/** The objects that a previewed upgrade drops once the package's pause has ended. */
+export function droppedAfterPause({ ports, name, preview }: Planned): readonly ManifestObject[] {
+  const [render, { view }] = [preview?.outcomes.at(-1)?.render, ports];
+  if (render === undefined || !isFrozen(view.situation, name)) return [];
+  return missingFrom(render.objects, cachedRender(activeRender(ports.stored().addons.get(name)), view.bodies)?.objects);
 }
 
-/** What an installation, an upgrade or a take-over changes. `render` is the newest render of `previewed`. */
-function changeOf(
-  render: Render,
-  previewed: PackageRecord,
-  { record, situation, found }: PackageState & { readonly found: FoundPackage },
-): Omit<PackagePlan, "name" | "chart" | "hooks"> {
-  const isMigrating = previewed.isMigrating === true;
-  const before = isMigrating ? previewed.active : record.active;
-  const action = render.isUpgrade === true ? "upgrade" : "install";
-  // Include the Secrets among the hooks that will run, because running a hook replaces its object.
-  const hooks = eventsOf(previewed).flatMap((event) => hooksToRun(render, event));
-  const written = [...render.objects, ...new Set(hooks.filter(({ kind }) => kind === "Secret"))];
-  const replaced = generatedIn(
-    written,
-    (object, field) =>
-      render.isEnsureExists !== true && (hasField(before, object, field) || isLeftPassword(record, object)),
-  );
-  const dropped = isMigrating || situation.isPaused ? missingFrom(render.objects, before?.objects) : [];
+function owes({ hooks, hooksDone }: Stored, phases: readonly HookPhase[]): boolean {
+  return phases.some((phase) => hooksDone[phase] < hooks[phase]);
+}
+
+/** An uninstall is pending once a user has confirmed it. */
+function pendingUninstall({ ports, name }: Planned, before: Addon | undefined, addon: Addon): Pending | undefined {
+  const stored = lastRender(before);
+  const render = cachedRender(stored, ports.view.bodies);
+  if (
+    stored === undefined ||
+    render === undefined ||
+    addon.settings.skipsHooks ||
+    !owes(stored, ["pre-delete", "post-delete"])
+  )
+    return undefined;
+  const hasBegun =
+    addon.isUninstalled === true ||
+    addon.attempt?.phase === "pre-delete" ||
+    lastRender(addon)?.hooksDone["pre-delete"] !== 0 ||
+    tasksOf(ports.view.situation, [name]).length > 0;
+  return hasBegun ? { render, isUpgrade: false, done: stored.hooksDone, adopted: undefined } : undefined;
+}
+
+function pendingChange(
+  { ports: { view }, name, preview }: Planned,
+  before: Addon | undefined,
+  addon: Addon,
+): Pending | undefined {
+  const [first, last] = [preview?.outcomes[0], preview?.outcomes.at(-1)];
+  if (last !== undefined) {
+    const done = last.hasRun === true || last.isAdopted === true ? undefined : {};
+    return {
+      render: last.render,
+      isUpgrade: last.isUpgrade,
+      done,
+      adopted: first?.isAdopted === true ? first.render : undefined,
+    };
+  }
+  if (before === undefined || view.choiceOf(name)?.reason.kind === "rejected") return undefined;
+  const wanted = wantedOf(view.situation, { name, addon });
+  const [stored, adopted] = [renderOf(before, wanted?.render ?? before.adopted), renderOf(before, before.adopted)];
+  const render = openRender(stored, view.bodies);
+  if (stored === undefined || render === undefined) return undefined;
+  if (stored.id !== before.next && (wanted?.isDeferred === true || !owes(stored, ["pre", "post"]))) return undefined;
   return {
-    action: isMigrating ? "migrate" : action,
-    input: inputKey(mergedOf(found)),
+    render,
+    isUpgrade: stored.isUpgrade,
+    done: stored === adopted ? undefined : stored.hooksDone,
+    adopted: openRender(adopted, view.bodies),
+  };
+}
+
+/** What an installation, an upgrade or a take-over changes. `hooks` are those that will run. */
+function changeOf(
+  { render, isUpgrade, adopted }: Pending,
+  hooks: readonly ManifestObject[],
+  { ports, name, found }: Planned & { readonly found: IdentifiedPackage },
+): Omit<PackagePlan, "name" | "chart" | "hooks"> {
+  const { view } = ports;
+  const stored = ports.stored().addons.get(name);
+  const before =
+    adopted ?? (stored?.isUninstalled === true ? undefined : cachedRender(lastRender(stored), view.bodies));
+  // Running a hook replaces its object.
+  const written = [...render.objects, ...new Set(hooks.filter(({ kind }) => kind === "Secret"))];
+  const isWritten = found.descriptor.spec.mode !== "EnsureExists";
+  const replaced = generatedIn(written, (object, field) => isWritten && hasField(before, object, field));
+  const dropped =
+    adopted !== undefined || isFrozen(view.situation, name) ? missingFrom(render.objects, before?.objects) : [];
+  const action = isUpgrade ? "upgrade" : "install";
+  return {
+    action: adopted === undefined ? action : "migrate",
+    input: digestOf(["input", found.merged ?? found.input]),
     ...(before?.chart && { from: before.chart }),
     ...changesOfValues(before, found),
     generated: generatedIn(written),
     ...(replaced.length > 0 && { replaced }),
     ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
   };
-}
-
-/**
- * Whether a preview found nothing to do. True if no hook would run, and the previewed render is already in the stored
- * record, as its active render or as an earlier one.
- */
-function isUnchanged(record: PackageRecord, previewed: PackageRecord): boolean {
-  const { run, active } = previewed;
-  const isStored = [record.active, ...(record.earlier ?? [])].some(
-    (each) => each?.id !== undefined && isSameRender(each, active),
-  );
-  return run === undefined && (previewed === record || (isStored && record.isInstalled));
-}
-
-/**
- * The state that a package will have once the previewed hooks have succeeded. Returns `state` unchanged if a hook has
- * failed, or if Keelson refused to reinstall the package after an uninstall. Pure.
- */
-export function stateAfterHooks(state: PackageState, previewed: PackageRecord): PackageState {
-  const { found } = state.situation;
-  if (previewed.isUninstalled === true || previewed.run?.failure !== undefined) return state;
-  if (found === undefined)
-    return previewed.run?.event === "pre-delete" ? { ...state, record: afterHooks(previewed, previewed.run) } : state;
-  const { name, isRestored, refreshed } = previewed;
-  const latest = found.kind === "valid" ? synced(latestOf(previewed), found) : latestOf(previewed);
-  // Keep the objects that a paused upgrade would drop. The daemon does not render the upgrade until the pause ends, so the
-  // plan must not offer their deletions for confirmation yet.
-  const staying = droppedAfterPause(state, previewed);
-  const active = latest && staying.length > 0 ? { ...latest, objects: [...latest.objects, ...staying] } : latest;
-  // After a revert, the new active render is also still listed in `earlier`. Remove it from that list, as storing the record
-  // would. Otherwise the revert would look unfinished, and the plan would keep the pinned revision.
-  const earlier = previewed.earlier?.filter((each) => !isSameRender(each, active));
-  const leftPasswords = passwordsLeftBy(state.record, active?.objects ?? []);
-  const record = { name, isInstalled: true, isRestored, earlier, refreshed, active, leftPasswords };
-  return {
-    ...state,
-    record,
-    ...(obstacleOf(state.record, state.situation) === "pause" && { duringPause: state.record }),
-  };
-}
-
-/** The objects that the previewed upgrade drops, if it waits for the end of a pause. Pure. */
-export function droppedAfterPause({ record, situation }: PackageState, previewed: PackageRecord): Render["objects"] {
-  const render = latestOf(previewed);
-  const waits = waitsForUnpause(render, situation) || obstacleOf(record, situation) === "pause";
-  return render && waits ? missingFrom(render.objects, record.active?.objects) : [];
 }
 
 function generatedIn(

@@ -1,344 +1,270 @@
-import { packageRef, type RemovalHold, UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
-import { type HookRun, type PackageRecord, type Render, renderId } from "../../../history/index.ts";
-import { addonOf, type ManifestObject, type Problem } from "../../../manifest/index.ts";
-import { groupKindKey, groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
+// What the state says about a package in this node's files. Does no I/O.
+import { UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
+import type { HookRun, Render } from "../../../history/index.ts";
+import type { ManifestObject, Problem } from "../../../manifest/index.ts";
+import { groupVersionKindOf, type ObjectRef } from "../../../object/index.ts";
 import {
   chartOfPackage,
   type FoundPackage,
-  isFromCrds,
   keptValuesOf,
   packageProblem,
   referencesOf,
+  renderManifests,
   unreadWarnings,
 } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
-import { inputKey } from "../versions/digests.ts";
-import { stageOf } from "./live-objects.ts";
 import {
-  hasDeleteHooks,
-  isAboutToRender,
-  isRefreshed,
-  isUnmanaged,
-  mayReturn,
-  needsRender,
-  obstacleOf,
-  returnsToChosen,
-  type Situation,
-  waitsAfterResume,
-  waitsForUnpause,
-} from "./next-step.ts";
-import { identityOf } from "./object-identity.ts";
-import { passwordsLeftBy, passwordsOf } from "./passwords.ts";
-import { pendingObjectsOf } from "./pending-objects.ts";
-import { type AliasedPackage, isBehind, mergedOf } from "./record-sync.ts";
-import { hookNames, hookRefs, hooksOf, isFromProgram, latestOf } from "./records.ts";
+  type Addon,
+  type Attempt,
+  activeOf,
+  type HookPhase,
+  isChanging,
+  isRefreshPending,
+  isRejected,
+  owesHooks,
+  pinOf,
+  renderOf,
+  type Render as Stored,
+  wantedOf,
+} from "../core/index.ts";
+import { eventOf } from "../stored/rendered.ts";
+import { describeHook, hooksOf, isDeleteHook, isTakeOver, runOf } from "./hooks.ts";
+import { describeProblem, nameOf, type ResolvedPackage } from "./package-files.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { namespaceUidOf } from "./recreated-namespace.ts";
+import type { StepFailure } from "./steps.ts";
+import { activeRender, cachedRender, inSettings } from "./stored-render.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
-const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
-const AWAITING_HOOKS = "the pre-delete hooks run first";
 /** After this time, a hook is reported as slow. If its Pod has still not started, Keelson also resumes reverting drift. */
 const SLOW_HOOK_MS = 10 * 60_000;
-
 const ORPHANING = {
   state: "progressing",
   waitsFor: "orphaning",
   message: "waiting until its objects are orphaned; a pause delays that",
 } as const;
 
-/** A package with the error of its last step, if that failed. */
-export interface PackageState {
-  readonly record: PackageRecord;
-  readonly situation: Situation;
-  readonly error: string | undefined;
+/** A package of the source, with its record. */
+export interface PackageFacts {
+  readonly ports: PackagesPorts;
+  readonly name: string;
+  readonly found: ResolvedPackage;
+  readonly addon: Addon | undefined;
+  readonly failure: StepFailure | undefined;
+  readonly isBeingWritten: boolean;
+}
+
+/** Which writes of a package's objects wait. */
+export interface Suspension {
+  /** No object is written before this time, in milliseconds since the epoch, apart from `crds/` and Namespaces. */
+  readonly until: number | undefined;
   /**
-   * The error of a render that was triggered by a change in the cluster's version or APIs. It is only a warning, because the
-   * stored render still matches the files.
+   * Drift in the chart's Secrets is not reverted, because its next render may look them up or has done so. The active render
+   * would restore the password that a user has replaced.
    */
-  readonly warning: string | undefined;
-  /** For a plan: the stored record, if `record` previews an upgrade that the daemon renders only after a pause. */
-  readonly duringPause?: PackageRecord | undefined;
+  readonly keepsSecretEdits: boolean;
 }
 
-/** The view of a package that is in the directory. Pure. */
-export function viewOf(found: FoundPackage, state: PackageState): PackageView {
-  const { record, situation, duringPause = record } = state;
-  const { name } = record;
-  const { folder, input } = found;
-  // The view contains no objects while a take-over is in progress, or while a restored record is being verified.
-  const isTakingOver = record.isMigrating === true || record.isRestored === true;
-  // Also leave out the objects while a package that was just added back is still being copied, because its overrides may not
-  // have arrived yet.
-  const hasObjects = !isTakingOver && record.isUninstalled !== true && situation.isArriving !== true;
-  const { active, run }: Partial<PackageRecord> = hasObjects ? record : {};
-  const rendered = active?.input;
-  if (isUnmanaged(found))
-    return {
-      name,
-      folder,
-      input,
-      rendered,
-      problems: [],
-      objects: [],
-      protects: () => true,
-      ...(latestOf(record) === undefined ? { state: "unmanaged" } : ORPHANING),
-    };
+type Progress = Pick<PackageView, "state" | "message" | "waitsFor">;
+
+const objectsCache = new WeakMap<object, { readonly key: string; readonly objects: readonly ManifestObject[] }>();
+
+/** The view of a package. `written` lacks the values from the cluster. */
+export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView {
+  const { found, addon, ports } = facts;
+  const [stored, fitting] = [activeRender(addon), fittingRender(facts)];
+  const base = {
+    ...{ name: nameOf(written), folder: found.folder, input: found.input, filesInput: written.input },
+    ...{ valuesFrom: referencesOf(written), rendered: stored?.input, problems: [] },
+  };
+  if (found.kind === "valid" && found.descriptor.spec.mode === "Unmanaged") {
+    const isOrphaning = addon?.hookObjects !== undefined || ports.view.itemsOf(facts.name).length > 0;
+    return { ...base, objects: [], ...(isOrphaning ? ORPHANING : { state: "unmanaged" }) };
+  }
+  const [active, next] = [stored?.details, fitting === stored ? undefined : fitting?.details];
   const view = {
-    name,
-    folder,
-    input,
-    rendered,
-    problems: [],
-    aliases: aliasesOf(found),
-    renderId: idOf(active),
-    succeededJobs: active?.succeededJobs,
-    keys: keysOf(found, active),
-    objects: hasObjects ? objectsOf(record) : [],
-    stage: run && stageOf(run),
-    isTakingOver: isTakingOver || undefined,
-    isUninstalled: record.isUninstalled,
-    isArriving: situation.isArriving || undefined,
-    isReplaced: isReplaced(state),
-    waitsAfterResume: waitsAfterResume(record, situation),
-    isPaused: waitsForUnpause(record.active, situation),
-    owesHooks: record.owesHooks,
-    hook: startedHook(record),
-    yieldsUntil: yieldsUntil(state),
-    keepsSecretEdits: keepsSecretEdits(state),
-    rendersAtOnce: rendersAtOnce(found),
-    chart: (active ?? record.next)?.chart,
-    nextChart: (active && record.next?.chart) ?? (active?.input === input ? undefined : chartOfPackage(found)),
-    annotations: found.kind === "valid" ? found.annotations : undefined,
-    ...pendingObjectsOf(found, duringPause, situation),
-    isDeferred: state.duringPause !== undefined,
-    isHook: (ref: ObjectRef) => isHookOf(active, ref),
-    blank: active?.blank,
+    ...base,
+    objects: objectsOf(written, fitting ?? stored, facts),
+    hook: startedHook(facts),
+    chart: (active ?? next)?.chart,
+    nextChart: (active && next?.chart) ?? (stored?.input === found.input ? undefined : chartOfPackage(found)),
+    annotations: written.kind === "valid" ? written.annotations : undefined,
+    blank: (next ?? active)?.blank?.map((file) => found.folder + file.slice((next ?? active)?.folder.length)),
     expiresAt: active?.expiry?.at,
-    warnings: warningsOf(active, state),
+    warnings: warningsOf(facts),
   };
-  const problems = situation.isBeingWritten ? [] : problemsOf(found, state);
-  const [first] = problems;
-  if (first !== undefined) {
-    const place = first.line === undefined ? first.file : `${first.file}:${first.line}`;
-    return { ...view, state: "failed", problems, message: `${place}: ${first.message}` };
-  }
-  return { ...view, ...progressOf(found, state) };
+  const problems = facts.isBeingWritten ? [] : problemsOf(facts);
+  if (problems.length > 0) return { ...view, state: "failed", problems, message: describeProblem(problems[0]) };
+  return { ...view, ...progressOf(facts) };
 }
 
-function rendersAtOnce(found: FoundPackage): boolean {
-  return found.kind === "valid" && found.tree === undefined;
+/** The stored render of this node's files. */
+function fittingRender({ ports, name, addon, found }: PackageFacts): Stored | undefined {
+  if (addon === undefined || found.kind !== "valid" || addon.source?.input !== found.input) return undefined;
+  return renderOf(addon, wantedOf(ports.view.situation, { name, addon })?.render ?? addon.adopted);
 }
 
-function keysOf(found: FoundPackage, active: Render | undefined): NonNullable<PackageView["keys"]> {
-  const files = found.kind === "valid" ? inputKey(mergedOf(found)) : undefined;
-  return { rendered: active && inputKey(mergedOf(active)), files };
+function objectsOf(
+  written: FoundPackage,
+  stored: Stored | undefined,
+  { ports, addon }: PackageFacts,
+): readonly ManifestObject[] {
+  const listed = written.kind === "valid" && written.tree === undefined ? written : undefined;
+  const mode = written.kind === "valid" ? written.descriptor.spec.mode : addon?.settings.mode;
+  const [source, key] = [listed ?? stored?.manifests, `${mode} ${written.folder}`];
+  const known = source && objectsCache.get(source);
+  if (known?.key === key) return known.objects;
+  const rendered = listed ? undefined : cachedRender(stored, ports.view.bodies)?.objects;
+  const objects = listed
+    ? renderManifests(listed)
+    : stored && rendered && inSettings(rendered, stored, { mode: mode ?? "Reconcile", folder: written.folder });
+  if (source !== undefined && objects !== undefined) objectsCache.set(source, { key, objects });
+  return objects ?? [];
 }
 
-/** See `PackageView.isReplaced`. */
-function isReplaced({ record, situation }: PackageState): boolean {
-  if (returnsToChosen(record, situation)) return true;
-  // The rollback's revision may contain the active render itself. That render can then take over from the revision without
-  // changing any object, so it does not count as replaced.
-  const [{ name, active, next }, { running, found }] = [record, situation];
-  if (running === undefined || (active?.id !== undefined && active.id === running.renders?.[name])) return false;
-  // Outdated values can make reverted files look like the version that was rolled back.
-  if (situation.lacksDeclaredValues === true && found !== undefined && referencesOf(found).length > 0) return true;
-  return (
-    situation.isBeingWritten || isRefreshed(record, situation) || (next !== undefined && next.input === found?.input)
-  );
+function isPinned({ ports, name }: PackageFacts): boolean {
+  return pinOf(ports.view.situation, name) !== undefined;
 }
 
-/** A render's id. For a chart it is computed, because a plan's render is not stored and so has no id yet. */
-function idOf(render: Render | undefined): PackageView["renderId"] {
-  return render?.chart === undefined ? render?.id : renderId(render);
+/** The error of a step. Nothing is rendered during a pin, so another leader would not know of a render's error. */
+function errorOf(facts: PackageFacts): string | undefined {
+  const { kind, message } = facts.failure ?? {};
+  return kind === "apis" || (kind === "render" && isPinned(facts)) ? undefined : message;
 }
 
-function progressOf(
-  found: FoundPackage,
-  state: PackageState,
-): Pick<PackageView, "state" | "message" | "waitsFor" | "isWaitBrief"> {
-  const { record, situation } = state;
-  const { active, run, isMigrating } = record;
-  const waitsFor = obstacleOf(record, situation);
-  if (waitsFor !== undefined) {
-    const awaited = {
-      rejected: "a fix of the version that was rolled back",
-      dependency: situation.awaited,
-      pause: "the end of its pause",
-    };
-    const isWaitBrief = waitsFor === "dependency" && situation.isWaitBrief === true;
-    return { state: "progressing", message: `waiting for ${awaited[waitsFor]}`, waitsFor, isWaitBrief };
-  }
-  if (run !== undefined) return { state: "progressing", message: `waiting for ${describeHook(record, run)}` };
-  const isCurrent =
-    found.kind === "valid" &&
-    isMigrating !== true &&
-    record.isRestored !== true &&
-    active?.folder === found.folder &&
-    !(active.legacyInput !== undefined && isBehind(active, found)) &&
-    !isReplaced(state) &&
-    !needsRender(record, situation);
-  if (isCurrent) return { state: "current" };
-  return {
-    state: "rendering",
-    ...(situation.isBeingWritten && { message: "waiting until its files and values stop changing" }),
-  };
+/** The attempt of the hook that the files still need. */
+function openAttempt(facts: PackageFacts): Attempt | undefined {
+  const [attempt, render] = [facts.addon?.attempt, fittingRender(facts)];
+  const isOpen =
+    attempt !== undefined && attempt.render === render?.id && render.hooksDone[attempt.phase] === attempt.index;
+  return isOpen && !isDeleteHook(attempt) ? attempt : undefined;
 }
 
-function startedHook(record: PackageRecord): ObjectRef | undefined {
-  const [render, { run }] = [latestOf(record), record];
-  const hook = run?.startedAt === undefined ? undefined : hooksOf(render, run.event)[run.done];
+function problemsOf(facts: PackageFacts): readonly Problem[] {
+  const { found, name, addon } = facts;
+  if (found.kind === "invalid") return found.problems;
+  // A failed hook no longer matters if a user has pinned a version, which runs no hooks.
+  const failed =
+    isPinned(facts) || addon?.settings.skipsHooks === true ? undefined : openAttempt(facts)?.failure?.message;
+  const message = errorOf(facts) ?? failed;
+  if (message === undefined) return [];
+  // The package's files are readable, so they cannot be hiding another add-on's objects. If a hook has failed, its own are known too.
+  const isRendered = fittingRender(facts) !== undefined;
+  return [
+    {
+      ...packageProblem(found.folder, { message }),
+      ...(isRendered && { holds: false }),
+      named: { kind: "Addon", name },
+    },
+  ];
+}
+
+function waiting(awaited: string, waitsFor?: Progress["waitsFor"]): Progress {
+  return { state: "progressing", message: `waiting for ${awaited}`, waitsFor };
+}
+
+function progressOf(facts: PackageFacts): Progress {
+  const { ports, name, addon, isBeingWritten } = facts;
+  const [fitting, reason] = [fittingRender(facts), ports.view.choiceOf(name)?.reason.kind];
+  if (reason === "rejected") return waiting("a fix of the version that was rolled back", "rejected");
+  if (reason === "dependency") return waiting(addon?.settings.after.join(", ") ?? "", "dependency");
+  if (reason === "paused" && (fitting === undefined || fitting !== activeRender(addon)))
+    return waiting("the end of its pause", "pause");
+  const override = fitting === undefined && !isPinned(facts) ? ports.invalidOverrideOf(name) : undefined;
+  if (override !== undefined) return waiting(`a fix of ${override}`, "dependency");
+  const run = addon && (runningHook(facts)?.run ?? owedHook(addon, fitting));
+  if (run !== undefined)
+    return waiting(describeHook(runningHook(facts)?.render ?? cachedRender(fitting, ports.view.bodies), run));
+  if (fitting !== undefined && fitting === activeRender(addon)) return { state: "current" };
+  return { state: "rendering", ...(isBeingWritten && { message: "waiting until its files and values stop changing" }) };
+}
+
+function owedHook(addon: Addon, render: Stored | undefined): Pick<HookRun, "event" | "done"> | undefined {
+  if (render === undefined || addon.adopted !== undefined || addon.settings.skipsHooks) return undefined;
+  const isDeferred = addon.settings.mode === "EnsureExists" && render.isUpgrade;
+  const version = { ...activeOf(addon), render: render.id, isDeferred };
+  const phase = (["pre", "post"] satisfies HookPhase[]).find((each) => owesHooks(addon, version, each));
+  return phase && { event: eventOf(phase, render.isUpgrade), done: render.hooksDone[phase] };
+}
+
+function runningHook({
+  addon,
+  ports,
+}: PackageFacts): { run: HookRun; render: Render | undefined; attempt: Attempt } | undefined {
+  const attempt = addon?.attempt;
+  if (addon === undefined || attempt?.status !== "running" || isTakeOver(addon, attempt)) return undefined;
+  const stored = renderOf(addon, attempt.render);
+  return stored && { run: runOf(attempt, stored), render: cachedRender(stored, ports.view.bodies), attempt };
+}
+
+function startedHook(facts: PackageFacts): ObjectRef | undefined {
+  const { run, render } = runningHook(facts) ?? {};
+  const hook = run && hooksOf(render, run.event)[run.done];
   if (hook === undefined) return undefined;
   const { group, kind } = groupVersionKindOf(hook);
   return { group, kind, namespace: hook.namespace ?? render?.namespace ?? "", name: hook.name };
 }
 
-/**
- * Until this time, Keelson does not revert drift, because a `pre-*` hook may scale a workload down or delete it. The wait
- * ends after `SLOW_HOOK_MS` if the hook's Pod has not started: the Pod may need a missing object that Keelson would
- * recreate.
- *
- * Writes also wait after the files were reverted to an earlier render: see {@link mayReturn}. And they wait for the render of
- * a `keelson refresh`, which must look up the objects as the user has left them.
- */
-function yieldsUntil({ record, situation, error }: PackageState): number | undefined {
-  const [{ run }, { now, isFollowing }] = [record, situation];
-  const isRefreshing = isRefreshed(record, situation) && isAboutToRender(record, situation);
-  if (error === undefined && (isRefreshing || mayReturn(record, situation))) return UNTIL_PACKAGE_PROCEEDS;
-  if (run?.startedAt === undefined || !run.event.startsWith("pre-") || error !== undefined) return undefined;
-  if (run.pod === "started" && isFollowing) return UNTIL_PACKAGE_PROCEEDS;
-  return now < run.startedAt + SLOW_HOOK_MS ? run.startedAt + SLOW_HOOK_MS : undefined;
-}
-
-/**
- * See `PackageView.keepsSecretEdits`. After a `keelson refresh`, that lasts through waits and failures. For another upgrade it
- * does not, because drift is reverted while an upgrade is stuck.
- */
-function keepsSecretEdits({ record, situation, error }: PackageState): boolean {
-  const { active, next, run } = record;
-  if (active?.chart === undefined || !situation.isFollowing || situation.running !== undefined) return false;
-  if (isRefreshed(record, situation) || next?.input === active.input) return true;
-  return error === undefined && (isAboutToRender(record, situation) || (next !== undefined && run?.failures === 0));
-}
-
-/** Why the prune of a package's removed objects is held; undefined if it is not. Pure. */
-export function holdOf({ record, situation, error }: PackageState): RemovalHold | undefined {
-  const [{ name, active, run }, { found, isFollowing }] = [record, situation];
-  if (found === undefined) {
-    if (record.isOrphaning === true || !hasDeleteHooks(record, situation) || run?.event === "post-delete")
-      return undefined;
-    const failure = error ?? run?.failure?.message;
-    const hooks = hookNames(active, DELETE_EVENTS);
-    const awaited = isFollowing ? AWAITING_HOOKS : `${AWAITING_HOOKS}, after keelson resume or the end of a lag`;
-    return {
-      reason: `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`,
-      waitsFor:
-        failure === undefined ? awaited : `${awaited}: ${failure}; to skip them, restore the package with hooks: Skip`,
-    };
-  }
-  if (!isFollowing) return undefined;
-  if (record.owesHooks === true && run?.failure !== undefined)
-    return { reason: run.failure.message, until: "the hook has succeeded" };
-  if (active?.holdsRemovals === true)
-    return {
-      reason: `package ${name} omits it since the cluster's version or APIs changed`,
-      until: `${name} is upgraded`,
-    };
-  const [group] = active?.capabilities?.unavailable ?? [];
-  return group === undefined
-    ? undefined
-    : {
-        reason: `package ${name} was rendered while the API group ${group} was unavailable`,
-        until: `${name} is rendered with all APIs`,
-      };
-}
-
-/**
- * The keys of the generated Secrets to keep because the package's leftover volumes may need them. Volumes are left over
- * after an uninstall, or after an upgrade or rollback that no longer declares them. Pure.
- */
-export function keptPasswords({ record, situation: { found, running } }: PackageState): ReadonlySet<string> {
-  const restored = running?.contents.flatMap(({ manifest }) => (addonOf(manifest) === record.name ? manifest : []));
-  const left = passwordsLeftBy(record, restored ?? record.active?.objects ?? []);
-  return new Set([...left, ...(found === undefined || record.isUninstalled === true ? passwordsOf(record) : [])]);
-}
-
-/** The kinds in a package's active render, such as `Deployment.apps`. Pure. */
-export function activeKinds(record: PackageRecord | undefined): readonly string[] {
-  return (record?.active?.objects ?? []).map((each) => groupKindKey(groupVersionKindOf(each)));
-}
-
-/** An installed chart or kustomization and its objects, each as `KIND NAME`. Empty for any other package. Pure. */
-export function installedBy(record: PackageRecord | undefined): readonly string[] {
-  if (record === undefined || record.isUninstalled === true || !isFromProgram(record.active)) return [];
-  return [packageRef(record.name), ...(record.active?.objects ?? [])].map(({ kind, name }) => `${kind} ${name}`);
-}
-
-/** Describes a run's current hook, for example `the pre-upgrade hook Job migrate`. */
-export function describeHook(record: PackageRecord, { event, done }: HookRun): string {
-  const hook = hooksOf(latestOf(record), event)[done];
-  return hook === undefined ? `the ${event} hooks` : `the ${event} hook ${hook.kind} ${hook.name}`;
-}
-
-/** The objects to apply. They include the next render's `crds/`, which must be applied before its `pre-*` hooks run. */
-function objectsOf({ active, next }: PackageRecord): readonly ManifestObject[] {
-  const objects = active?.objects ?? [];
-  if (next === undefined) return objects;
-  const crds = next.objects.filter(isFromCrds);
-  const replaced = new Set(crds.map(identityOf));
-  return [...crds, ...objects.filter((object) => !replaced.has(identityOf(object)))];
-}
-
-function aliasesOf(found: FoundPackage | AliasedPackage): NonNullable<PackageView["aliases"]> {
-  if (found.kind === "invalid") return [];
-  return "aliasOf" in found && found.aliasOf !== undefined ? [found.legacyInput, found.aliasOf] : [found.legacyInput];
-}
-
-function isHookOf(render: Render | undefined, { kind, namespace, name }: ObjectRef): boolean {
-  const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => event.endsWith("-upgrade")));
-  return hookRefs(render, hooks).some(
-    (hook) => hook.kind === kind && hook.name === name && [hook.namespace, ""].includes(namespace),
-  );
-}
-
-function problemsOf(found: FoundPackage, { record, situation, error }: PackageState): readonly Problem[] {
-  if (found.kind === "invalid") return found.problems;
-  // A failed hook no longer matters if the files have changed, or if a user has pinned a version, which runs no hooks.
-  const isObsolete = needsRender(record, situation) || (!situation.isFollowing && situation.isReviewed === true);
-  const message = error ?? (isObsolete ? undefined : record.run?.failure?.message);
-  if (message === undefined) return [];
-  const problem = packageProblem(found.folder, { message });
-  // Attribute the error to this package only, so that it blocks no other add-on's prunes. The package's files are readable,
-  // so they cannot be hiding another add-on's objects. A failed hook blocks no prune at all, because the render succeeded
-  // and the package's objects are known.
-  return [
-    { ...problem, ...(record.run !== undefined && { holds: false }), named: { kind: "Addon", name: record.name } },
+/** Undefined if none of the package's writes wait. */
+export function suspensionOf(facts: PackageFacts): Suspension | undefined {
+  const { addon, ports, name } = facts;
+  if (addon === undefined || isPinned(facts)) return undefined;
+  const { situation } = ports.view;
+  const [active, next, reason] = [
+    activeRender(addon),
+    renderOf(addon, addon.next),
+    ports.view.choiceOf(name)?.reason.kind,
   ];
+  const isFollowed = active?.details?.chart !== undefined && !isRejected(situation, { name, addon });
+  const [isRefresh, isWell] = [isRefreshPending(situation, { name, addon }), errorOf(facts) === undefined];
+  const isSoon = reason === "rendering" || reason === "paused" || (reason === "dependency" && isChanging(situation));
+  const isAboutToRender =
+    isFollowed && isWell && isSoon && addon.source?.input !== undefined && fittingRender(facts) === undefined;
+  // The render of a refresh must look up the objects as the user has left them.
+  const until =
+    isRefresh && isAboutToRender ? UNTIL_PACKAGE_PROCEEDS : isWell ? hookYieldsUntil(facts, addon) : undefined;
+  // Drift is reverted while an upgrade is stuck, but not while a refresh is.
+  const isUnderWay = isWell && next !== undefined && (openAttempt(facts)?.failures ?? 0) === 0;
+  const keepsSecretEdits = isFollowed && (isRefresh || isAboutToRender || isUnderWay);
+  return until === undefined && !keepsSecretEdits ? undefined : { until, keepsSecretEdits };
 }
 
-function warningsOf(active: Render | undefined, { record, situation, warning }: PackageState): readonly string[] {
-  const [{ name, run, lostNamespace }, { now }] = [record, situation];
-  const warnings = [...(active?.warnings ?? [])];
-  warnings.push(...unreadWarnings(situation.found));
-  for (const object of keptValuesOf(situation.found))
+/**
+ * A `pre-*` hook may scale a workload down or delete it, so drift stays until the last of them has ended. If a hook's Pod
+ * has not started after `SLOW_HOOK_MS`, it may need a missing object that Keelson would recreate.
+ */
+function hookYieldsUntil({ ports, name }: PackageFacts, addon: Addon): number | undefined {
+  const { attempt } = addon;
+  if (attempt === undefined || attempt.phase.startsWith("post") || isTakeOver(addon, attempt)) return undefined;
+  const isBetween =
+    attempt.status !== "failed" && attempt.failures === 0 && attempt.phase === "pre" && attempt.render === addon.next;
+  if (attempt.status !== "running" && !isBetween) return undefined;
+  if (attempt.pod === "started") return UNTIL_PACKAGE_PROCEEDS;
+  const now = ports.clock.now();
+  if (attempt.status !== "running")
+    return ports.view.choiceOf(name)?.reason.kind === "hooks" ? UNTIL_PACKAGE_PROCEEDS : undefined;
+  return now < attempt.startedAt + SLOW_HOOK_MS ? attempt.startedAt + SLOW_HOOK_MS : undefined;
+}
+
+function warningsOf(facts: PackageFacts): readonly string[] {
+  const { found, name, addon, failure, ports } = facts;
+  const [active, running, now] = [activeRender(addon)?.details, runningHook(facts), ports.clock.now()];
+  const warnings = [...(active?.warnings ?? []), ...unreadWarnings(found)];
+  for (const object of keptValuesOf(found))
     warnings.push(
       `the optional ${object} is gone, and its last values stay: restore it, or run keelson refresh ${name}`,
     );
-  if (situation.found !== undefined && "dueMerged" in situation.found)
+  if (found.kind === "valid" && found.hasDueValues === true)
     warnings.push(
       `a targetPath of spec.valuesFrom is now applied last, which changes the chart's values at its next upgrade: check them, and run keelson refresh ${name}, which also replaces its generated values`,
     );
-  if (run?.startedAt !== undefined && now >= run.startedAt + SLOW_HOOK_MS)
+  if (running !== undefined && now >= running.attempt.startedAt + SLOW_HOOK_MS)
     warnings.push(
-      `${describeHook(record, run)} has not ended after 10 minutes: check its Pod, or get past it with hooks: Skip`,
+      `${describeHook(running.render, running.run)} has not ended after 10 minutes: check its Pod, or get past it with hooks: Skip`,
     );
-  if (run === undefined && lostNamespace !== undefined && lostNamespace.uid === situation.namespaceUid)
-    warnings.push(
-      lostNamespace.doubt === undefined
-        ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
-        : `${lostNamespace.doubt}: restore the rest, or the next upgrade needs a confirmation`,
-    );
-  if (warning !== undefined)
-    warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${warning}`);
+  warnings.push(...namespaceWarnings(facts));
+  if (failure?.kind === "apis")
+    warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${failure.message}`);
   if (active?.needsRefresh === true)
     warnings.push(
       `the chart renders differently for the cluster's new version or APIs: run keelson refresh ${name}, which also replaces its generated values`,
@@ -350,4 +276,16 @@ function warningsOf(active: Render | undefined, { record, situation, warning }: 
     );
   }
   return warnings;
+}
+
+function namespaceWarnings({ addon, name, ports }: PackageFacts): readonly string[] {
+  const [lost, active] = [addon?.lostNamespace, activeRender(addon)?.details];
+  if (addon === undefined || lost === undefined || addon.next !== undefined || active?.resetsNamespace === true)
+    return [];
+  if (lost.uid !== namespaceUidOf(ports, addon)) return [];
+  return [
+    lost.doubt === undefined
+      ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
+      : `${lost.doubt}: restore the rest, or the next upgrade needs a confirmation`,
+  ];
 }

@@ -1,400 +1,346 @@
-import { setMaxListeners } from "node:events";
-import type { Clock } from "../../../async/index.ts";
-import { isAborted, messageOf } from "../../../errors/index.ts";
-import type { PackageRecord, RenderDetails, RenderStore } from "../../../history/index.ts";
-import type { Logger } from "../../../log/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { equalJson } from "../../../object/index.ts";
-import type { RenderSettings } from "../../../render/index.ts";
+import { type Digest, equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { ValidPackage } from "../../../source/index.ts";
-import { type FoundPackage, findPackages, referencesOf, renderManifests } from "../../../source/index.ts";
+import type { FoundPackage } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
-import type { Control } from "../state/control.ts";
-import { addonIdentity, type SetNames } from "../state/identity.ts";
-import { FolderList, type PackageFolders } from "../state/package-folders.ts";
-import { withinInterval } from "../state/retry.ts";
-import type { RemovalGuards } from "../versions/desired.ts";
+import {
+  choose,
+  type HookJob,
+  hasAcceptedFiles,
+  isUsable,
+  type Member,
+  type Named,
+  renderOf,
+  type State,
+  type Task,
+  wantedOf,
+} from "../core/index.ts";
+import { apisDigest } from "../stored/rendered.ts";
 import { CapabilityReader } from "./capabilities.ts";
-import { ChangingPackages } from "./changing-packages.ts";
-import { ClusterValues, type ClusterValuesPorts } from "./cluster-values.ts";
-import type { HookPorts } from "./hook-steps.ts";
-import { Installer, type InstallerPorts } from "./installer.ts";
-import { withRenderId } from "./kept-versions.ts";
-import type { LiveObjects } from "./live-objects.ts";
+import { cleanupStep, disposableHooks } from "./hook-cleanup.ts";
+import { attemptStep, clearStep, startStep } from "./hook-steps.ts";
+import { jobOf } from "./hooks.ts";
+import { hasOtherValues } from "./live-values.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
-import { isOrphaned, type PackageStep, type Situation } from "./next-step.ts";
-import { droppedAfterPause, type PackagePlan, planOf, stateAfterHooks } from "./package-plan.ts";
-import { activeKinds, holdOf, installedBy, keptPasswords, type PackageState, viewOf } from "./package-view.ts";
-import type { ProgramRenders } from "./program-renders.ts";
-import { confirmsRemoval } from "./prune-mark.ts";
-import { hasLegacyRender, withAlias } from "./record-sync.ts";
-import { hookKey, hookRefs, isFromProgram, latestOf } from "./records.ts";
+import { nameOf, type Offer, PackageFiles, type ResolvedPackage } from "./package-files.ts";
+import { droppedAfterPause, type PackagePlan, type Planned, planOf } from "./package-plan.ts";
+import { type PackageFacts, type Suspension, suspensionOf, viewOf } from "./package-view.ts";
+import { passwordsOf } from "./passwords.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { namespaceStep } from "./recreated-namespace.ts";
+import { RenderSteps } from "./render-steps.ts";
+import type { Step } from "./step.ts";
+import { Steps } from "./steps.ts";
+import { activeRender, lastRender, loadRender } from "./stored-render.ts";
 
-const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
+/** How often the leader checks whether APIs were added, a back-off has ended or a hook has become slow. Needs no request. */
+const CHECK_MS = 2_000;
+/** How often it checks whether the objects that a hook waits for are applied. */
+const WAIT_MS = 200;
+/** The check interval when idle. Short enough to warn about an expiring certificate. */
+const IDLE_MS = 3_600_000;
 
-/** The dependencies of {@link Packages}. */
-export interface PackagesPorts extends Pick<ClusterValuesPorts, "client" | "signal" | "evidence"> {
-  readonly store: RenderStore;
-  readonly revisions: InstallerPorts["revisions"];
-  readonly names: SetNames;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly live: LiveObjects;
-  readonly note: HookPorts["note"];
-  readonly failures: HookPorts["failures"];
-  readonly render: RenderSettings;
-  readonly overridden: InstallerPorts["overridden"];
-  readonly overrideDigests: InstallerPorts["overrideDigests"];
-  readonly intervalMs: number | undefined;
-  /** True if Keelson reconciles once and exits. A failed step is then not retried. */
-  readonly isSinglePass: boolean;
-  /** How long a package's files must stay unchanged before they count as completely written (`--prune-settle`). */
-  readonly settleMs: number;
-  /** Which version the package may run, given any pin and whether this node's files are out of date. */
-  readonly versionOf: (
-    name: string,
-  ) => Pick<Situation, "isFollowing" | "lacksDeclaredValues" | "running" | "applied" | "isReviewed" | "barred">;
-  /** See `Situation.isRemoved`. */
-  readonly isRemoved: (name: string) => boolean;
-  /** What the package must wait for before it is rendered: its dependencies, or the fix of an override. */
-  readonly awaitedBy: (found: ValidPackage) => Pick<Situation, "awaited" | "isWaitBrief">;
-  /** Called when a package's step has ended or was requested. */
-  readonly onChange: () => void;
-}
-
-/**
- * The packages of an add-on set, each with an {@link Installer}. Steps run in the background, so that no package waits for
- * another.
- */
+/** The packages of an add-on set. It tells the life cycle what their files offer, and carries out the tasks that follow. */
 export class Packages {
   readonly capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
-  readonly #folders: FolderList;
-  #found: readonly FoundPackage[] = [];
-  #requests: Control["packages"];
-  readonly #installers: Map<string, Installer> = new Map();
-  #programs: Promise<ProgramRenders> | undefined;
-  #isLoaded = false;
-  /** Why the stored renders could not be read. */
-  #loadError: string | undefined;
-  #isPreview = false;
-  #hasGarbage = false;
-  #endedSteps = 0;
+  readonly #files: PackageFiles;
+  readonly #steps: Steps;
+  readonly #renders: RenderSteps;
   readonly #webhooks: NewWebhooks;
-  readonly #values: ClusterValues;
-  readonly #changing: ChangingPackages;
-  /** The abort signal of the last leadership term in which steps were started. */
-  #term: AbortSignal | undefined;
+  #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
+  #jobs: ReadonlyMap<string, HookJob> = new Map();
+  #apis: Digest = "unknown";
+  #pollAt = 0;
+  /** Whether a hook has waited for objects or files in the last {@link run}. */
+  #isWaiting = false;
+  /** The packages whose stored render has the marks of a plan. */
+  readonly #marked: Set<string> = new Set();
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
-    this.#folders = new FolderList(ports.names);
-    this.#webhooks = new NewWebhooks(ports.clock);
-    this.#values = new ClusterValues(ports);
-    // Do not wait for the files to stop changing in a single pass, which reads the directory only once.
-    this.#changing = new ChangingPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
     this.capabilities = new CapabilityReader(ports.clock);
+    this.#files = new PackageFiles(ports);
+    this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
+    this.#renders = new RenderSteps(ports, this.#files, this.capabilities);
+    this.#webhooks = new NewWebhooks(ports, this.#steps);
   }
 
-  /** Forces a reload of the stored renders. Called at startup and on becoming leader: another leader may have changed them. */
-  reset(folders: PackageFolders): void {
-    this.#folders.restore(folders);
-    this.#isLoaded = false;
-  }
-
-  /** The names of the packages that have a stored render, by folder. */
+  /** The names of the installed packages, by folder. */
   get known(): ReadonlyMap<string, string> {
-    return new Map([...this.#folders.all].map(([name, folder]) => [folder, name]));
+    return this.#files.known;
   }
 
-  /** Updates the packages from the directory's files. If there are overrides, pass the overridden packages as `found`. */
-  async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
-    const packages = found ?? findPackages(snapshot, this.known);
-    await this.#values.add(packages, signal);
-    this.#found = packages;
-    this.#changing.take(packages, snapshot);
-    this.#values.keepOnly(packages);
-    // On a follower, reload the package records if a render is missing or was stored by an earlier Keelson release. The
-    // leader may since have stored aliases for input digests (see `withAlias`). The follower needs these aliases to record
-    // the digest of its own source directory.
-    const isFollower = !this.#ports.isSinglePass && this.#term?.aborted !== false;
-    if (isFollower && this.#active.some(({ record }) => latestOf(record) === undefined || hasLegacyRender(record)))
-      this.#isLoaded = false;
-    await this.load(signal);
+  /** Takes the packages of a snapshot. If there are overrides, pass the overridden packages as `found`. */
+  take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
+    return this.#files.take(snapshot, signal, found);
   }
 
-  /** Called with the requests of `keelson refresh` and `keelson adopt`. */
-  onControl({ packages }: Control): void {
-    const isNew = !equalJson([...(packages ?? [])], [...(this.#requests ?? [])]);
-    this.#requests = packages;
-    if (isNew && this.#isLoaded) this.#ports.onChange();
-  }
-
-  /** Reads the stored renders if they are not known yet. Calls must not overlap. Rejects only with `Aborted`. */
-  async load(signal: AbortSignal): Promise<void> {
-    if (!this.#isLoaded) await this.#read(signal);
-    if (!this.#isLoaded) return;
-    const names = new Set([...this.#folders.all.keys(), ...this.#found.flatMap(({ name }) => name ?? [])]);
-    for (const name of names) if (!this.#installers.has(name)) this.#add({ name, isInstalled: false });
+  /** What each package's files contribute to `Files`. It does not read the situation. */
+  get offers(): ReadonlyMap<string, Offer> {
+    return this.#files.offers;
   }
 
   /** The packages of the directory, by folder. If two packages have the same name, only the first has objects. */
   get views(): readonly PackageView[] {
-    return this.#found.map((found, at, all) => {
-      const state = this.#stateOf(found.name ?? `${found.folder}/`);
-      const view = viewOf(this.#aliased(found), state);
-      if (all.findIndex(({ name }) => name === found.name) !== at) return { ...view, objects: [] };
-      const hasFailed = found.kind === "valid" && view.state === "failed";
-      const valuesFrom = referencesOf(found);
-      const filesInput = valuesFrom.length > 0 ? found.input : hasFailed ? view.input : undefined;
-      return this.#webhooks.filter({ ...view, valuesFrom, ...(filesInput && { filesInput }) }, () => this.#active);
+    return this.#files.written.map((written) => {
+      const [name, found] = [nameOf(written), this.#files.resolve(written)];
+      const view = viewOf(written, this.#factsOf(name, found));
+      return this.#files.foundOf(name) === found ? view : { ...view, objects: [] };
     });
-  }
-
-  /** All packages with a name, removed ones included. */
-  get states(): readonly PackageState[] {
-    return [...this.#installers.values()].map(({ state }) => state);
-  }
-
-  /** The names of the packages that have a record and no files. */
-  get removed(): readonly string[] {
-    const present = new Set(this.#found.map(({ name }) => name));
-    return [...new Set([...this.#installers.keys(), ...this.#folders.all.keys()])].filter((name) => !present.has(name));
-  }
-
-  /** See `SourceParts.lost`. */
-  get lost(): ReadonlySet<string> {
-    return new Set(this.removed.flatMap((name) => installedBy(this.#installers.get(name)?.record)));
-  }
-
-  /** The package steps that are running or can start now. */
-  get steps(): readonly PackageStep[] {
-    return this.#active.flatMap(({ step }) => step ?? []);
-  }
-
-  /** Milliseconds until the next changing package counts as completely written; undefined if none is changing. */
-  get settlesInMs(): number | undefined {
-    return this.#changing.settlesInMs;
-  }
-
-  /** How many steps have ended so far. */
-  get endedSteps(): number {
-    return this.#endedSteps;
-  }
-
-  /** The changes that {@link preview} has found. */
-  get plans(): readonly PackagePlan[] {
-    return this.#active.flatMap(({ state, previewed }) => planOf(state, previewed) ?? []);
-  }
-
-  /** For a plan: the objects that a paused kustomization's upgrade would remove. For a chart, {@link plans} lists them. */
-  droppedBy(name: string): readonly ManifestObject[] {
-    const { state, previewed } = this.#installers.get(name) ?? {};
-    return state && previewed && latestOf(previewed)?.chart === undefined ? droppedAfterPause(state, previewed) : [];
   }
 
   /** No package is in the directory, and none is stored. */
   get isEmpty(): boolean {
-    return this.#found.length + this.#folders.all.size + this.#installers.size === 0;
+    return this.#files.written.length + this.#all.length === 0;
   }
 
-  /** Whether the stored renders are known. */
-  get isLoaded(): boolean {
-    return this.#isLoaded;
+  /** See `ClusterView.jobs`. It is the same map for as long as nothing changes. */
+  get jobs(): ReadonlyMap<string, HookJob> {
+    const { view, clock } = this.#ports;
+    const jobs = this.#all.flatMap(({ name, addon: { attempt } }) => {
+      const job = attempt && jobOf(attempt, clock.now(), view.control.packages?.get(name)?.retry);
+      return job === undefined ? [] : [[name, job] as const];
+    });
+    if (!equalJson(jobs, [...this.#jobs])) this.#jobs = new Map(jobs);
+    return this.#jobs;
   }
 
-  /** The installed packages, and whether each is a paused chart or kustomization. */
-  get installed(): ReadonlyMap<string, { readonly isPaused: boolean }> {
-    const { live } = this.#ports;
-    const all = [...this.#installers.values()].flatMap(({ record }) => (record.isInstalled ? record : []));
-    return new Map(all.map(({ name, active }) => [name, { isPaused: isFromProgram(active) && live.isPaused(name) }]));
+  /** See `ClusterView.apis`. It changes only once the APIs have stopped changing. */
+  get apis(): Digest {
+    return this.#apis;
   }
 
-  /** What the prune rules need to know about packages. */
-  get removalGuards(): Omit<RemovalGuards, "waitOf"> {
-    return {
-      holdOf: (name) =>
-        this.#loadError === undefined
-          ? holdOf(this.#stateOf(name))
-          : { reason: `package ${name} may have delete hooks, but ${this.#loadError}`, until: "they can be read" },
-      passwordsOf: (name) => keptPasswords(this.#stateOf(name)),
-      isOrphaned: (name) => isOrphaned(this.#installers.get(name)?.record ?? {}, this.#situationOf(name)),
-      confirmsRemoval: (name) => confirmsRemoval(this.#installers.get(name)?.record ?? {}, this.#situationOf(name)),
-      isUninstalled: (name) => this.#installers.get(name)?.record.isUninstalled === true,
-      removedKinds: () => this.removed.flatMap((name) => activeKinds(this.#installers.get(name)?.record)),
-    };
+  /** Whether a chart is rendered again if the cluster's version or APIs change. */
+  get readsCluster(): boolean {
+    return this.#all.some(({ addon }) => activeRender(addon)?.apis !== undefined);
   }
 
-  /**
-   * Renders the changed packages without storing them. Until {@link endPreview}, `views` assumes that all hooks have run.
-   *
-   * `declare` passes the views to the engine, and is called before rendering. As in the daemon, the engine thus sees a
-   * render that was restored from a backup before it sees the render that replaces it.
-   */
-  async preview(term: Term, declare: () => Promise<void>): Promise<void> {
-    await Promise.all(this.#active.map((installer) => installer.previewVerification(term)));
-    await declare();
-    await Promise.all(this.#active.map((installer) => installer.preview(term)));
-    this.#isPreview = true;
+  /** The keys of the new webhook configurations that wait for other packages. */
+  get withheld(): ReadonlySet<string> {
+    return this.#webhooks.withheldIn(this.#all);
   }
 
-  /** Adds the confirmed uninstalls to the preview, and returns whether there are any. Call it once the engine is synced. */
-  previewUninstalls(): boolean {
-    return this.#active.filter((installer) => installer.previewUninstall()).length > 0;
+  /** The packages whose writes wait, for a hook or a refresh. */
+  get suspensions(): ReadonlyMap<string, Suspension> {
+    const entries = this.#all.flatMap(({ name }) => {
+      const found = this.#files.foundOf(name) ?? { kind: "invalid", name, folder: "", input: "", problems: [] };
+      const suspension = suspensionOf(this.#factsOf(name, found));
+      return suspension === undefined ? [] : [[name, suspension] as const];
+    });
+    return new Map(entries);
   }
 
-  /** See `Installer.mayAskFor`. */
+  /** Whether a step is running, or a hook waits for objects to be applied. */
+  get isBusy(): boolean {
+    return this.#steps.running.size > 0 || this.#isWaiting;
+  }
+
+  /** Whether a step other than a hook is running. */
+  get isRendering(): boolean {
+    return this.renders.length > 0;
+  }
+
+  /** A promise for each running step other than a hook. None rejects. */
+  get renders(): readonly Promise<void>[] {
+    return [...this.#steps.running.values()].flatMap(({ step, done }) => (step.kind === "hook" ? [] : done));
+  }
+
+  /** How many steps have ended so far. */
+  get endedSteps(): number {
+    return this.#steps.ended;
+  }
+
+  /** Milliseconds after which {@link run} must be called again even if nothing changes. */
+  get againInMs(): number | undefined {
+    if (this.isEmpty) return undefined;
+    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (this.#ports.followsApis && this.readsCluster);
+    const times = [
+      this.#isWaiting ? WAIT_MS : undefined,
+      polls ? CHECK_MS : IDLE_MS,
+      this.#files.settlesInMs,
+      this.#steps.retriesInMs,
+    ];
+    return Math.max(1, Math.min(...times.filter((ms) => ms !== undefined)));
+  }
+
+  /** The changes that {@link preview} has found. */
+  get plans(): readonly PackagePlan[] {
+    return this.#all.flatMap(({ name }) => planOf(this.#plannedOf(name)) ?? []);
+  }
+
+  /** A package of this node's files, with its values from the cluster. */
+  foundOf(name: string): ResolvedPackage | undefined {
+    return this.#files.foundOf(name);
+  }
+
+  /** See `Leader.isComplete`. */
+  isComplete(name: string): boolean {
+    return !this.#files.isBeingWritten(name) && this.#ports.invalidOverrideOf(name) === undefined;
+  }
+
+  /** See `ClusterView.hasOtherValues`. */
+  hasOtherValues(key: string, member: Member): boolean {
+    const { view } = this.#ports;
+    return member.isGenerated === true && hasOtherValues(view.state, [key, member], view.rowOf(key)?.live);
+  }
+
+  /** Why a package's last render or hook has failed, also after its removal. */
+  errorOf(name: string): string | undefined {
+    const failure = this.#steps.failureOf(name);
+    const attempt = this.#ports.view.state.addons.get(name)?.attempt;
+    const failed = attempt?.status === "cleared" ? undefined : attempt?.failure?.message;
+    return (failure?.kind === "apis" ? undefined : failure?.message) ?? failed;
+  }
+
+  /** The keys of the generated Secrets to keep, because the package's leftover volumes may need them. */
+  passwordsOf(name: string): ReadonlySet<string> {
+    const { view } = this.#ports;
+    const addon = view.state.addons.get(name);
+    return addon === undefined ? new Set() : passwordsOf(addon, view.itemsOf(name));
+  }
+
+  /** For a plan: the hook objects that the removal of a package may delete, each as `Secret db`. */
+  disposableHooks(name: string): readonly string[] {
+    return disposableHooks(this.#ports, name);
+  }
+
+  /** For a plan: the objects that a paused kustomization's upgrade would remove. For a chart, {@link plans} lists them. */
+  droppedBy(name: string): readonly ManifestObject[] {
+    const planned = this.#plannedOf(name);
+    return planned.preview?.outcomes.at(-1)?.render.chart === undefined ? droppedAfterPause(planned) : [];
+  }
+
+  /** Whether a chart may check `.Capabilities` for one of these API groups. If so, a new group needs a new render. */
   async mayAskFor(name: string, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
-    return (await this.#installers.get(name)?.mayAskFor(groups, signal)) === true;
+    const [found, addon] = [this.#files.foundOf(name), this.#ports.view.state.addons.get(name)];
+    const render = addon && (renderOf(addon, addon.next) ?? activeRender(addon));
+    if (found?.kind !== "valid" || render?.apis === undefined) return false;
+    return (await this.#renders.programs()).mayAskFor(found, groups, signal);
   }
 
-  /** Starts each package's next step, optionally only steps of these kinds. Returns a promise for each; none rejects. */
-  advance(term: Term, kinds?: readonly PackageStep["kind"][]): readonly Promise<void>[] {
-    this.#term = term.signal;
-    // Remove the listener limit, because each running step listens to this signal.
-    setMaxListeners(0, term.signal);
-    const chosen = this.#active.filter(({ step }) => step !== undefined && (kinds?.includes(step.kind) ?? true));
-    return chosen.map((installer) => installer.advance(term));
+  /** Reads the cluster's version and APIs now, without waiting for them to stop changing. */
+  async readApis(term: Term): Promise<void> {
+    await this.capabilities.read(term);
+    await this.#poll(term);
   }
 
-  /** Leaves the preview: views show the stored renders again. */
-  endPreview(): void {
-    this.#isPreview = false;
-    for (const installer of this.#active) installer.endPreview();
-  }
-
-  /** Stores again any records and renders that were deleted from the cluster. */
-  async storeAgain(term: Term, isStatusLost: boolean): Promise<void> {
-    const { store } = this.#ports;
-    if (this.#folders.all.size === 0) return;
-    if (isStatusLost) await this.#folders.storeAgain(term);
-    const stored = this.states.map(({ record }) => record).filter((record) => latestOf(record) !== undefined);
-    for (const { name } of await store.lost(stored, term.signal)) await this.#installers.get(name)?.storeAgain(term);
-  }
-
-  /** Deletes the stored renders that were replaced. */
-  async collect({ signal }: Term): Promise<void> {
-    if (!this.#hasGarbage) return;
-    this.#hasGarbage = false;
-    await this.#ports.store.collect(signal).catch((error: unknown) => {
-      // Only log the error: the next upgrade retries the deletion.
-      if (!isAborted(error)) this.#ports.log.warn("cannot delete old renders: {error}", { error: messageOf(error) });
-    });
-  }
-
-  get #active(): readonly Installer[] {
-    return this.#isLoaded ? [...this.#installers.values()] : [];
-  }
-
-  /** Adds the `valuesFrom` values to a package, and replaces its input digest with an alias if needed (see `withAlias`). */
-  #aliased(written: FoundPackage): FoundPackage {
-    const record = this.#installers.get(written.name ?? "")?.record;
-    const { refresh = record?.refreshed } = this.#requests?.get(written.name ?? "") ?? {};
-    const last = record !== undefined && refresh === record.refreshed ? latestOf(record)?.optionalValues : undefined;
-    const found = this.#values.resolve(written, last);
-    return found.kind === "valid" && record !== undefined ? withAlias(found, record) : found;
-  }
-
-  async #read(signal: AbortSignal): Promise<void> {
-    const inMemory = (render: RenderDetails): readonly ManifestObject[] | undefined => {
-      const same = this.#found.find(({ folder }) => folder === render.folder);
-      const isCurrent = same?.kind === "valid" && same.legacyInput === (render.legacyInput ?? render.input);
-      return isCurrent && same.tree === undefined ? renderManifests(same) : undefined;
-    };
-    let records: readonly PackageRecord[] | undefined;
-    try {
-      if (!this.isEmpty) records = await this.#ports.store.load(inMemory, signal);
-      this.#loadError = undefined;
-    } catch (error) {
-      if (isAborted(error)) throw error;
-      this.#loadError = `the stored renders cannot be read: ${messageOf(error)}`;
+  /** Starts the tasks in the background, continues the stored attempts, and does the upkeep that is due. */
+  run(tasks: readonly Task[], term: Term): void {
+    const { view, clock, followsApis, isSinglePass } = this.#ports;
+    this.#steps.review();
+    this.#isWaiting = false;
+    if (this.isEmpty || !isUsable(view.situation)) return;
+    if (followsApis && !isSinglePass && clock.monotonic() >= this.#pollAt && this.readsCluster) {
+      this.#pollAt = clock.monotonic() + CHECK_MS / 2;
+      // The engine reports an API server that does not respond.
+      this.#poll(term).catch(() => {});
     }
-    this.#installers.clear();
-    for (const record of records ?? []) this.#add(record);
-    this.#isLoaded = records !== undefined;
-  }
-
-  #add(record: PackageRecord): void {
-    const { names, render, intervalMs } = this.#ports;
-    const { manager, packageManager = manager } = addonIdentity(names);
-    const installer: Installer = new Installer(record, {
-      ...this.#ports,
-      retry: withinInterval(RETRY, intervalMs),
-      manager: packageManager,
-      onChange: () => {
-        this.#endedSteps += 1;
-        this.#ports.onChange();
-      },
-      situation: () => this.#situationOf(record.name),
-      isSharedHook: (ref) =>
-        this.#active.some(
-          (other) =>
-            other !== installer && hookRefs(latestOf(other.record)).some((each) => hookKey(each) === hookKey(ref)),
-        ),
-      programs: () => {
-        this.#programs ??= import("./program-renders.ts").then(
-          ({ ProgramRenders }) => new ProgramRenders(render, this.capabilities),
-        );
-        return this.#programs;
-      },
-      save: (changed, term) =>
-        changed === undefined ? this.#forget(record.name, term) : this.#save(changed, installer.record, term),
-    });
-    this.#installers.set(record.name, installer);
-  }
-
-  async #save(record: PackageRecord, before: PackageRecord, term: Term): Promise<void> {
-    await this.#folders.set(record.name, latestOf(record)?.folder ?? before.active?.folder, term);
-    await this.#ports.store.save(record, term.signal);
-    const kept = [record.active?.objects, record.next?.objects];
-    this.#hasGarbage ||= [before.active, before.next].some(
-      (each) => each !== undefined && !kept.includes(each.objects),
+    const byName = new Map(tasks.map((task) => [task.addon, task]));
+    const due = new Map(this.#all.map((subject) => [subject.name, this.#stepsOf(subject, byName.get(subject.name))]));
+    // A render's error stays through a pause or a wait, until the files change.
+    this.#steps.forget(
+      (name, { kind, id }) => kind !== "render" && due.get(name)?.some((step) => step.id === id) !== true,
     );
-    this.#webhooks.onSaved(record, before);
+    for (const [name, steps] of due) {
+      const step = steps.find((each) => this.#steps.canStart(name, each));
+      if (step !== undefined) void this.#steps.start(name, step, term);
+    }
   }
 
-  async #forget(name: string, term: Term): Promise<void> {
-    await this.#ports.store.forget(name, term.signal);
-    await this.#folders.set(name, undefined, term);
-    this.#hasGarbage = true;
-    if (!this.#found.some((found) => found.name === name)) this.#installers.delete(name);
-  }
-
-  #stateOf(name: string): PackageState {
-    const installer = this.#installers.get(name);
-    if (installer === undefined)
-      return {
-        record: { name, isInstalled: false },
-        situation: this.#situationOf(name),
-        error: this.#loadError,
-        warning: undefined,
-      };
-    return this.#isPreview ? stateAfterHooks(installer.state, installer.previewed) : installer.state;
-  }
-
-  #situationOf(name: string): Situation {
-    const written = this.#found.find((each) => (each.name ?? `${each.folder}/`) === name);
-    const found = written && this.#aliased(written);
-    const { record, noReturnTo } = this.#installers.get(name) ?? {};
-    const namespace = record?.active?.namespace;
-    const version = this.#ports.versionOf(name);
-    return {
-      ...version,
-      running: version.running && withRenderId(version.running, record),
-      found,
-      isBeingWritten: false,
-      ...(found && this.#changing.check(found, record && latestOf(record), version.running !== undefined)),
-      isRemoved: found === undefined && this.#ports.isRemoved(name),
-      ...(found === undefined && this.#ports.live.movedWorkloads(name, record?.active?.objects)),
-      isPaused: this.#ports.live.isPaused(name),
-      cannotReturn: noReturnTo === found?.input,
-      ...(found?.kind === "valid" && this.#ports.awaitedBy(found)),
-      isListed: found !== undefined && this.#folders.all.get(name) === found.folder,
-      requests: this.#requests?.get(name) ?? {},
-      namespaceUid: namespace && this.#ports.live.namespaceUid(namespace),
-      capabilities: this.capabilities.settled,
-      now: this.#ports.clock.now(),
+  /** For a plan: makes the renders that are due, also those of paused packages, and adds them to the view's state. */
+  async preview(term: Term): Promise<void> {
+    const { view } = this.#ports;
+    this.#renders.isPlan = true;
+    const previewOne = async (subject: Named): Promise<void> => {
+      const { situation } = view;
+      const { render } = choose(
+        { ...situation, requests: { ...situation.requests, pausedAddons: new Set() } },
+        subject,
+      );
+      const step =
+        (render && render.purpose !== "apis" ? this.#renders.stepFor(render) : undefined) ??
+        this.#renders.syncStep(subject);
+      await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
     };
+    if (isUsable(view.situation)) await Promise.all(this.#all.map(previewOne));
+  }
+
+  /** The records of all packages, also of removed ones. */
+  get #all(): readonly Named[] {
+    const { addons } = this.#ports.view.state;
+    if (this.#records?.addons !== addons) {
+      const all = [...addons].filter(
+        ([, { settings, renders }]) => settings.folder !== undefined || renders.length > 0,
+      );
+      this.#records = { addons, all: all.map(([name, addon]) => ({ name, addon })) };
+    }
+    return this.#records.all;
+  }
+
+  /** The steps that are due, in their order. A later one runs while an earlier one is delayed after a failure. */
+  #stepsOf(subject: Named, task: Task | undefined): readonly Step[] {
+    const [{ name, addon }, ports] = [subject, this.#ports];
+    const { attempt } = addon;
+    // A `lookup` may need the objects of a dependency, which did not exist during the plan.
+    if (this.#renders.previews.has(name) && ports.view.choiceOf(name)?.reason.kind === "dependency")
+      this.#renders.previews.delete(name);
+    const sync = hasAcceptedFiles(ports.view.situation) ? this.#renders.syncStep(subject) : undefined;
+    const render = task?.kind === "render" ? this.#renders.stepFor(task.request) : undefined;
+    let hook = task?.kind === "delete-job" && attempt !== undefined ? clearStep(attempt) : undefined;
+    if (task?.kind === "start-hook") hook = startStep({ name, ports }, task.hook, this.#files.isBeingWritten(name));
+    else if (attempt?.status === "running") hook = attemptStep({ name, ports }, attempt);
+    const isHeld = ["paused", "pinned", "invalid-request"].includes(ports.view.choiceOf(name)?.reason.kind ?? "");
+    this.#isWaiting ||= hook === undefined && !isHeld && (task?.kind === "start-hook" || attempt?.status === "running");
+    const upkeep =
+      task === undefined || task.kind === "render" ? [namespaceStep(ports, subject), cleanupStep(ports, subject)] : [];
+    return [sync, hook, render, ...upkeep].filter((step) => step !== undefined);
+  }
+
+  /** Marks the generated fields of a stored render whose hooks have not ended, and loads what the plan compares it with. */
+  async #markStored({ name, addon }: Named, term: Term): Promise<void> {
+    const { view } = this.#ports;
+    const [found, stored] = [
+      this.#files.foundOf(name),
+      renderOf(addon, wantedOf(view.situation, { name, addon })?.render),
+    ];
+    await loadRender(lastRender(this.#ports.stored().addons.get(name)), view.bodies, term.signal);
+    if (found?.kind !== "valid" || stored?.details?.chart === undefined || this.#renders.previews.has(name)) return;
+    if (this.#marked.has(name) || (stored.id !== addon.next && stored.hooksDone.post >= stored.hooks.post)) return;
+    this.#marked.add(name);
+    const render = await loadRender(stored, view.bodies, term.signal);
+    const marked = render && (await (await this.#renders.programs()).withGeneratedFields(render, found, term));
+    view.bodies.add([...(marked?.hooks ?? []), ...(stored.id === addon.next ? (marked?.objects ?? []) : [])]);
+  }
+
+  async #poll(term: Term): Promise<void> {
+    await this.capabilities.poll(term);
+    const { settled } = this.capabilities;
+    if (settled === undefined || apisDigest(settled) === this.#apis) return;
+    this.#apis = apisDigest(settled);
+    this.#ports.onChange();
+  }
+
+  #factsOf(name: string, found: ResolvedPackage): PackageFacts {
+    const [ports, failure] = [this.#ports, this.#steps.failureOf(name)];
+    return {
+      ports,
+      name,
+      found,
+      failure,
+      addon: ports.view.state.addons.get(name),
+      isBeingWritten: this.#files.isBeingWritten(name),
+    };
+  }
+
+  #plannedOf(name: string): Planned {
+    const [found, preview] = [this.#files.foundOf(name), this.#renders.previews.get(name)];
+    return { ports: this.#ports, name, found, preview, hasFailed: this.#steps.failureOf(name) !== undefined };
+  }
+
+  #inputsOf(name: string): string {
+    const [found, requests] = [this.#files.foundOf(name), this.#ports.view.control.packages?.get(name)];
+    const files = [found?.kind === "valid" ? found.legacyInput : undefined, found?.input, found?.folder];
+    return [...files, requests?.refresh, requests?.retry, requests?.adopt?.at].join();
   }
 }

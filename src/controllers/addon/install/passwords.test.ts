@@ -1,16 +1,11 @@
 import { describe, expect, it } from "vitest";
-import type { PackageRecord, Render } from "../../../history/index.ts";
-import { loadText } from "../../../manifest/index.ts";
-import type { LiveObjects } from "./live-objects.ts";
-import { nextStep, type Situation } from "./next-step.ts";
-import { generatedSecrets, passwordsOf } from "./passwords.ts";
+import type { Render } from "../../../history/index.ts";
+import { loadText, type ManifestObject } from "../../../manifest/index.ts";
+import { type Addon, NO_VERSION } from "../core/index.ts";
+import { identityOf, renderedOf } from "../stored/rendered.ts";
+import { passwordsOf } from "./passwords.ts";
 
-const secret = (name: string, value: string) => ({
-  apiVersion: "v1",
-  kind: "Secret",
-  metadata: { name },
-  stringData: { value },
-});
+const secret = (name: string) => ({ apiVersion: "v1", kind: "Secret", metadata: { name }, stringData: { name } });
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data" } };
 const statefulSet = (volumeClaimTemplates: readonly object[]) => ({
   ...{ apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" } },
@@ -20,35 +15,39 @@ const render = (...objects: readonly object[]): Render => ({
   ...{ folder: "db", namespace: "db", input: "1", hooks: [], chart: { name: "db", version: "1" } },
   objects: objects.flatMap((each) => loadText(JSON.stringify(each), "db/a.json").objects),
 });
-const record = (active: Render, more = {}): PackageRecord => ({ name: "db", isInstalled: true, active, ...more });
-const withClaim = render(secret("password", "1"), secret("plain", "x"), CLAIM);
+const keyOf = ({ kind, name }: ManifestObject) => `${kind}/db/${name}`;
+
+/** The passwords that stay after a render is replaced by one with only these objects, or by none. */
+function keptAfter(before: Render, { remaining = [] as readonly object[], isExpired = false } = {}): string[] {
+  const [first, second] = [renderedOf(before, keyOf), renderedOf(render(...remaining), keyOf)];
+  const history = [{ version: { render: 1, ...first } }, { version: { ...NO_VERSION, manifests: second.manifests } }];
+  const addon = { renders: [{ id: 1, ...first }], history: history.slice(Number(isExpired)) } as unknown as Addon;
+  const items = [...first.manifests.members].map(([key, member]) => [key, { member, removal: {} }]);
+  return [...passwordsOf(addon, items as never)];
+}
 
 describe("the passwords of a chart", () => {
-  it("are the Secrets in which two renders differ, or all if that is not known", () => {
-    const found = generatedSecrets(withClaim, render(secret("password", "2"), secret("plain", "x"), CLAIM));
+  const withClaim = render(secret("password"), secret("plain"), CLAIM);
 
-    expect([...passwordsOf(record({ ...withClaim, generatedSecrets: found }))]).toEqual(["Secret/db/password"]);
-    expect([...passwordsOf(record(withClaim))]).toEqual(["Secret/db/password", "Secret/db/plain"]);
+  it("are its generated Secrets, or all if that is not known", () => {
+    const generated = new Set(withClaim.objects.slice(0, 1).map(identityOf));
+
+    expect(keptAfter({ ...withClaim, generated })).toEqual(["Secret/db/password"]);
+    expect(keptAfter(withClaim)).toEqual(["Secret/db/password", "Secret/db/plain"]);
   });
 
   it.each([
     { templates: [CLAIM], count: 1 },
     { templates: [], count: 0 },
   ])("stay only if it has volumes: $count claim templates", ({ templates, count }) => {
-    expect(passwordsOf(record(render(secret("password", "1"), statefulSet(templates)))).size).toBe(count);
+    expect(keptAfter(render(secret("password"), statefulSet(templates)))).toHaveLength(count);
   });
-});
 
-describe("the record of a removed package", () => {
-  it.each([
-    { name: "goes after its objects", step: "forget" },
-    { name: "stays while the source may hide the package", isRemoved: false },
-    { name: "stays with a password", isUninstalled: true, exists: true },
-    { name: "goes after the last password", isUninstalled: true, step: "forget" },
-  ])("$name", ({ step, isRemoved = true, isUninstalled, exists = false }) => {
-    const situation = { found: undefined, isFollowing: true, isRemoved, requests: {} } as Situation;
-    const live: Partial<LiveObjects> = { isUninstalled: () => true, exists: () => exists, remainingKinds: () => [] };
+  it("go if an upgrade drops them and keeps the volume", () => {
+    expect(keptAfter(withClaim, { remaining: [CLAIM] })).toEqual([]);
+  });
 
-    expect(nextStep(record(withClaim, { isUninstalled }), situation, live as LiveObjects)?.kind).toBe(step);
+  it("stay when their version has expired", () => {
+    expect(keptAfter(withClaim, { isExpired: true })).toHaveLength(2);
   });
 });

@@ -1,7 +1,6 @@
-import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
-import type { PackageRecord, Render, Revision } from "../../../history/index.ts";
+import type { Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { digestOf, haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
@@ -16,27 +15,14 @@ import {
 import type { Term } from "../../../runtime/index.ts";
 import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
-import { blankGeneratorFiles, rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import { blankGeneratorFiles } from "./emptied-files.ts";
 import type { HelmRelease } from "./helm-release.ts";
-import { chartObjectsIn } from "./kept-versions.ts";
+import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
 import { identityOf } from "./object-identity.ts";
-import { generatedSecrets, hasClaimTemplates, mayHavePasswords } from "./passwords.ts";
-import { withLiveHookValues, withStoredValues } from "./rebuilt-render.ts";
-import { type AliasedPackage, detailsOf } from "./record-sync.ts";
-import { latestOf, withRender } from "./records.ts";
-import { type Renders, returnToAdopted, type TakeOverContext, takeOver, upgradeReasons } from "./take-over.ts";
-import type { DryRunContext } from "./take-over-dry-run.ts";
-import { locateHook, mapInParallel } from "./take-over-managers.ts";
+import { upgradeReasons } from "./take-over.ts";
+import type { Renders } from "./take-over-candidate.ts";
 
 const NO_SECRETS = digestOf([]);
-
-/** Options for rendering a package after a user has changed it. */
-interface ChangeOptions extends Omit<TakeOverContext, "renders"> {
-  /** True when rendering for `keelson plan`. The chart is then rendered twice, to find the fields with generated values. */
-  readonly isPlan: boolean;
-  /** True if a stored revision runs instead of the record's active render. */
-  readonly isRolledBack?: boolean;
-}
 
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
 type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
@@ -45,17 +31,13 @@ type RenderContext = Term & { readonly previous?: Render["objects"] | undefined 
 interface Attempt {
   readonly render: Render;
   readonly looksUp: boolean;
+  readonly mayGenerate: boolean;
   readonly second: Rendered["second"];
 }
 
-/** A render that was rebuilt from a revision. */
-export interface Rebuilt {
-  readonly render: Render;
-  /** A hook has a generated value that none of the revision's objects provides, such as the hash of a password. */
-  readonly hasNewHookValues: boolean;
-}
+type Output = Pick<Render, "objects" | "hooks">;
 
-/** Computes a package's new record by running Helm or kustomize. Writes nothing. */
+/** Renders packages with Helm or kustomize. Writes nothing. */
 export class ProgramRenders {
   readonly #renderer: Renderer;
   readonly #capabilities: CapabilityReader;
@@ -65,114 +47,34 @@ export class ProgramRenders {
     this.#capabilities = capabilities;
   }
 
-  /**
-   * Returns the updated package record after the package's files have changed, or a user has run `keelson refresh`.
-   */
-  async change(record: PackageRecord, found: ValidPackage, options: ChangeOptions): Promise<PackageRecord> {
-    const { metadata, spec } = found.descriptor;
-    const latest = latestOf(record);
-    const renders = this.#rendersOf(found, { ...options, previous: latest?.objects });
-    if (spec.chart !== undefined && (latest?.chart === undefined || latest.namespace !== metadata.namespace)) {
-      const taken = await takeOver(record, found, { ...options, renders });
-      if (taken !== undefined) return taken;
-    }
-    if (record.active !== undefined) rejectEmptiedFiles(record.active, found);
-    // Skip this check during a rollback. It compares the files with `active`, but the cluster runs another version. The user
-    // may have reverted the files to that version, and an empty generator file may be correct there.
-    if (record.active !== undefined && options.isRolledBack !== true) rejectEmptiedGenerators(record.active, found);
-    const fresh = await renders.first(record.isInstalled);
-    const render = record.isInstalled ? fresh : await withLeftoverHooks(fresh, renders, options);
-    const { active, owesHooks, isInstalled } = record;
-    const isSame =
-      isInstalled &&
-      active !== undefined &&
-      differences([...active.objects, ...active.hooks], [...render.objects, ...render.hooks]).length === 0;
-    if (!isSame || owesHooks === true || active.owesUpgrade === true) return withRender(record, render, randomUUID());
-    // The objects are unchanged, so keep the active render's id: a new id would run the package's Jobs again. The computed
-    // id could differ, because masking more values as secret changes it.
-    return { ...record, active: { ...render, id: active.id } };
-  }
-
   /** Lists why the take-over of a Helm release by this package would be an upgrade. Overrides are not applied. */
   upgradeReasons(release: HelmRelease, found: ValidPackage, term: Term): Promise<readonly string[]> {
-    const renders = this.#rendersOf(found, { ...term, isPlan: false });
+    const renders = this.rendersOf(found, { ...term, isPlan: false });
     return upgradeReasons(release, found, { ...term, renders, accepted: undefined, overridden: (objects) => objects });
   }
 
   /**
-   * Rebuilds the render of the running revision, by rendering the chart again and copying the generated values from the
-   * revision. This is needed if the files match the revision, but the record no longer has its render.
-   *
-   * `same-files` means that only the files are known to match, and the chart's values may have changed. The result is then
-   * undefined unless the rebuilt objects equal the revision's.
-   *
-   * `isInstalling` means that the render's install hooks will run.
+   * For a plan: marks the fields with generated values in a stored render, by comparing it with a new one. The objects keep
+   * their values and digests, because those will be applied. Marks nothing if the new render fails.
    */
-  async fromRevision(
-    revision: Revision,
-    found: AliasedPackage,
-    context: DryRunContext & { readonly isInstalling?: boolean },
-    input: "same" | "same-files",
-  ): Promise<Rebuilt | undefined> {
-    const stored = chartObjectsIn(revision, found.name);
-    const renders = this.#rendersOf(found, { ...context, isPlan: false });
-    const isInstalling = context.isInstalling === true;
-    const rebuilt = async (isUpgrade: boolean): Promise<Rebuilt> => {
-      const [render, twin] = [await renders.first(isUpgrade), await this.#again(found, isUpgrade, context)];
-      const { objects, hooks } = withStoredValues(render, twin, stored);
-      // Keep the revision's render id even if the new objects differ, so that the record recognizes the running version.
-      const id = revision.renders?.[found.name];
-      return {
-        render: {
-          ...render,
-          id,
-          objects,
-          hooks,
-          expiry: firstExpiry(objects),
-          secrets: found.secrets === undefined ? render.secrets : undefined,
-        },
-        hasNewHookValues: differences(hooks, withStoredValues(twin, render, stored).hooks).length > 0,
-      };
-    };
-    // Try both an upgrade and an installation, and keep the closer render: the revision does not record which one it was.
-    const distance = ({ render }: Rebuilt): number => differences(stored, context.overridden(render.objects)).length;
-    const first = await rebuilt(!isInstalling);
-    const second = distance(first) === 0 ? first : await rebuilt(isInstalling);
-    const closer = distance(second) < distance(first) ? second : first;
-    return input === "same" || distance(closer) === 0 ? closer : undefined;
-  }
-
-  /**
-   * For a plan: marks the fields with generated values in an upgrade that is stored but not finished. Finds them by
-   * comparing the stored render with a new one. The objects keep their stored values and digests, because those will be
-   * applied. Marks nothing if the new render fails.
-   */
-  async withGeneratedFields(record: PackageRecord, found: ValidPackage, term: Term): Promise<PackageRecord> {
-    const stored = latestOf(record);
-    const attempt =
-      stored &&
-      (await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
-        ignoreFailedRender,
-      ));
-    if (stored === undefined || attempt === undefined) return record;
+  async withGeneratedFields(stored: Render, found: ValidPackage, term: Term): Promise<Render> {
+    const attempt = await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
+      ignoreFailedRender,
+    );
+    if (attempt === undefined) return stored;
     const marked = (own: Render["objects"], twins: Render["objects"]): Render["objects"] =>
       withGenerated(own, twins).map((each) =>
         each.generated ? { ...each, generated: { ...each.generated, digest: each.digest } } : each,
       );
-    const hooks = marked(stored.hooks, attempt.render.hooks);
-    return record.next === undefined
-      ? { ...record, active: { ...stored, hooks } }
-      : { ...record, next: { ...stored, hooks, objects: marked(stored.objects, attempt.render.objects) } };
-  }
-
-  /** See {@link returnToAdopted}. */
-  asAdopted(ran: Render, found: ValidPackage, context: DryRunContext): Promise<Render | undefined> {
-    const renders = this.#rendersOf(found, { ...context, isPlan: false, previous: ran.objects });
-    return returnToAdopted(ran, found, { ...context, renders });
+    return {
+      ...stored,
+      hooks: marked(stored.hooks, attempt.render.hooks),
+      objects: marked(stored.objects, attempt.render.objects),
+    };
   }
 
   /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
-  async masked(render: Render, found: AliasedPackage, { client, signal }: Term): Promise<Render> {
+  async masked(render: Render, found: IdentifiedPackage, { client, signal }: Term): Promise<Render> {
     const { secrets, objects, hooks, isUpgrade = false } = render;
     // A render with masked objects but no `secrets` digest is from an earlier Keelson release. Upgrading Keelson must not
     // run Helm or kustomize. So do not render it again, and only search its objects for the secret values.
@@ -187,7 +89,7 @@ export class ProgramRenders {
   }
 
   /** Updates the active render after the cluster's version or APIs have changed. Keeps all generated values. */
-  async automatic(active: Render, found: AliasedPackage, term: Term): Promise<Render> {
+  async automatic(active: Render, found: IdentifiedPackage, term: Term): Promise<Render> {
     const [before, capabilities] = [active.capabilities, await this.#capabilities.read(term)];
     if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
       const groups = this.#capabilities.groupsAddedSince(before);
@@ -217,11 +119,18 @@ export class ProgramRenders {
     // in list order. If that affects this package, do not switch to the new render. The corrected values must wait for the
     // package's next upgrade.
     const hasOtherValues =
-      (found.aliasOf !== undefined && found.descriptor.unsetValues !== undefined) || found.dueMerged !== undefined;
+      (found.input !== found.merged && found.descriptor.unsetValues !== undefined) || found.hasDueValues === true;
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {
       const omits = remaining.some((each) => !rendered.has(identityOf(each)));
-      const { id, hooks, owesUpgrade } = active;
-      return { ...render, id, hooks, owesUpgrade, holdsRemovals: active.holdsRemovals === true || omits };
+      const { id, hooks, succeededJobs } = active;
+      return {
+        ...render,
+        id,
+        hooks,
+        succeededJobs,
+        generated: new Set(),
+        holdsRemovals: active.holdsRemovals === true || omits,
+      };
     }
     const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
     const objects = isAddable ? [...kept, ...added] : kept;
@@ -238,26 +147,31 @@ export class ProgramRenders {
     };
   }
 
-  #rendersOf(found: ValidPackage, options: Pick<ChangeOptions, "isPlan"> & RenderContext): Renders {
+  /** The renders of a package's current input. For a plan, their objects list the fields that have generated values. */
+  rendersOf(found: IdentifiedPackage, options: RenderContext & { readonly isPlan: boolean }): Renders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
-      const { render, looksUp, second } = await this.#render(found, isUpgrade, options);
-      const hasPasswords = mayHavePasswords(render);
-      const needsTwin = options.isPlan ? render.chart !== undefined : hasPasswords && !looksUp;
+      const { render, looksUp, mayGenerate, second } = await this.#render(found, isUpgrade, options);
+      const needsTwin = mayGenerate || (options.isPlan && render.chart !== undefined);
       const twin = needsTwin
         ? (second ?? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render)
-        : undefined;
-      // Find the generated Secrets by comparing with a second render. If the chart calls `lookup`, run the second render
-      // without cluster access. Otherwise the chart would reuse the live values, and the two renders would not differ.
-      const fresh = hasPasswords ? (looksUp ? await this.#withoutCluster(found, options) : twin) : undefined;
+        : render;
+      const secrets = [...render.objects, ...render.hooks].filter(({ kind }) => kind === "Secret");
+      // With `lookup`, the chart reuses the live values, so two renders differ only if one of them has no cluster.
+      const fresh =
+        looksUp && secrets.length > 0
+          ? ((await this.#withoutCluster(found, options)) ?? { objects: [], hooks: [] })
+          : render;
+      const generated = new Set([
+        ...differing([...render.objects, ...render.hooks], twin),
+        ...differing(secrets, fresh),
+      ]);
+      if (!options.isPlan) return { ...render, generated };
       return {
         ...render,
-        ...(fresh && { generatedSecrets: generatedSecrets(render, fresh) }),
-        ...(options.isPlan &&
-          twin && {
-            objects: withGenerated(render.objects, twin.objects),
-            hooks: withGenerated(render.hooks, twin.hooks),
-          }),
+        generated,
+        objects: withGenerated(render.objects, twin.objects),
+        hooks: withGenerated(render.hooks, twin.hooks),
       };
     };
     const first = (isUpgrade: boolean): Promise<Render> => {
@@ -278,7 +192,7 @@ export class ProgramRenders {
     return (await this.#render(found, isUpgrade, term)).render;
   }
 
-  async #render(found: AliasedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
+  async #render(found: IdentifiedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
     const { client, signal, previous } = term;
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = found.descriptor.spec.chart === undefined ? undefined : await this.#capabilities.read(term);
@@ -291,9 +205,9 @@ export class ProgramRenders {
       };
     // Masked objects without a digest would look like an earlier release's render: see `masked`.
     const none = [...rendered.objects, ...rendered.hooks].some(isMasked) ? NO_SECRETS : undefined;
-    const { secrets = none, dueMerged: merged = found.merged } = found;
+    const { secrets = none } = found;
     const details = {
-      ...detailsOf({ ...found, merged }),
+      ...detailsOf(found),
       secrets,
       isUpgrade,
       capabilities,
@@ -303,22 +217,21 @@ export class ProgramRenders {
     return {
       render: { ...rendered, ...details, expiry: firstExpiry(rendered.objects) },
       looksUp: traits?.looksUp === true,
+      mayGenerate: traits?.mayGenerate === true,
       second,
     };
   }
 }
 
-/**
- * Keeps the generated values of the Secret hooks that an earlier installation has left. An uninstall leaves those of a chart
- * with claim templates, because Keelson does not see its volumes. A hook that every upgrade replaces has no lasting password.
- */
-async function withLeftoverHooks(render: Render, renders: Renders, term: Term): Promise<Render> {
-  const secrets = (hasClaimTemplates(render) ? render.hooks : []).filter(
-    ({ kind, hooks = [] }) => kind === "Secret" && !hooks.some((event) => event.endsWith("-upgrade")),
-  );
-  const located = await mapInParallel(secrets, (hook) => locateHook(hook, render, term));
-  const left = new Map(located.flatMap(({ object, live }) => (live === undefined ? [] : [[object, live] as const])));
-  return left.size === 0 ? render : { ...render, hooks: withLiveHookValues(render, await renders.again(false), left) };
+/** The identities of the objects that have other content in another render. */
+function differing(objects: readonly ManifestObject[], twin: Output): readonly string[] {
+  const others = [...twin.objects, ...twin.hooks];
+  const bodies = new Set(others.map(({ body }) => body));
+  // The bodies also differ if only one of the two renders has masks.
+  const isEqual = (object: ManifestObject): boolean =>
+    bodies.has(object.body) ||
+    others.some((other) => identityOf(other) === identityOf(object) && differences([object], [other]).length === 0);
+  return objects.filter((object) => !isEqual(object)).map(identityOf);
 }
 
 /** A `catch` handler for a render that may fail. Rethrows an abort, and any error that indicates a bug. */

@@ -1,12 +1,16 @@
 // A package's Namespace gets a new uid both if it is lost and if it is restored from a backup. Only its objects tell which.
 import { ifForbidden } from "../../../errors/index.ts";
-import type { HookRef, PackageRecord, Render } from "../../../history/index.ts";
+import type { HookRef, Render } from "../../../history/index.ts";
 import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
-import { fieldOf, groupVersionKindOf, HOOK_MANAGER, type KubeObject } from "../../../object/index.ts";
+import { fieldOf, groupVersionKindOf, HOOK_MANAGER, type KubeObject, refKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
+import { type Addon, activeOf, isFrozen, type Named, owesHooks } from "../core/index.ts";
+import { isWithClaimTemplates } from "../stored/rendered.ts";
 import { policiesOf, unlessGone } from "./hook-objects.ts";
-import { isWithClaimTemplates } from "./passwords.ts";
-import { hookKey, hookObjectsOf, hookRefs } from "./records.ts";
+import { hookKey, hookRefs, hooksOf, withHookObjects } from "./hooks.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { editAddon, type Step, type StepContext } from "./step.ts";
+import { activeRender, cachedRender } from "./stored-render.ts";
 import { keelsonEntries, mapInParallel } from "./take-over-managers.ts";
 
 /** The kinds in which an installation leaves data that a new one would not reproduce. */
@@ -25,17 +29,76 @@ interface Finding {
   readonly isRestored: boolean;
 }
 
+/** The uid of the active render's Namespace, if the engine knows it. */
+export function namespaceUidOf({ engine }: Pick<PackagesPorts, "engine">, addon: Addon): string | undefined {
+  const name = activeRender(addon)?.details?.namespace ?? "";
+  return engine.object(refKey({ group: "", kind: "Namespace", namespace: "", name }))?.live?.uid;
+}
+
+/** The uid of the package's Namespace, if that was recreated after the install hooks had run. */
+export function newNamespaceUid(ports: PackagesPorts, addon: Addon): string | undefined {
+  const uid = namespaceUidOf(ports, addon);
+  const isNew = addon.namespaceUid !== undefined && addon.namespaceUid !== uid;
+  return isNew && activeRender(addon)?.details?.resetsNamespace !== true && withSetupHooks(ports, addon)
+    ? uid
+    : undefined;
+}
+
+/**
+ * Records the uid of the package's Namespace once its hooks have run. A new uid replaces the known one only if the objects
+ * were restored. That check waits for a pause, which may cover the restore.
+ */
+export function namespaceStep(ports: PackagesPorts, { name, addon }: Named): Step | undefined {
+  const [stored, uid] = [activeRender(addon), namespaceUidOf(ports, addon)];
+  const step = (run: Step["run"]): Step => ({ kind: "upkeep", id: `namespace ${uid}`, run });
+  if (stored?.details?.resetsNamespace === true) return step((context) => resetNamespace(context, stored.id));
+  if (uid === undefined || uid === addon.namespaceUid || uid === addon.lostNamespace?.uid) return undefined;
+  const active = withSetupHooks(ports, addon);
+  if (active === undefined || owesHooks(addon, activeOf(addon), "post") || isFrozen(ports.view.situation, name))
+    return undefined;
+  return step(async (context) => {
+    const fate =
+      addon.namespaceUid === undefined ? undefined : await fateOfNamespace(active, addon.hookObjects, context);
+    const isKept = fate === undefined || fate.kind === "restored";
+    await editAddon(context, () =>
+      isKept ? { namespaceUid: uid, lostNamespace: undefined } : { lostNamespace: { uid, doubt: fate.doubt } },
+    );
+  });
+}
+
+function resetNamespace(context: StepContext, id: number): Promise<void> {
+  return editAddon(context, ({ renders }) => ({
+    namespaceUid: undefined,
+    lostNamespace: undefined,
+    renders: renders.map((each) =>
+      each.id === id && each.details ? { ...each, details: { ...each.details, resetsNamespace: undefined } } : each,
+    ),
+  }));
+}
+
+/** The active render, if it has install hooks. */
+function withSetupHooks({ view }: PackagesPorts, addon: Addon): Render | undefined {
+  const stored = activeRender(addon);
+  const active =
+    addon.settings.skipsHooks || !stored?.hookManifests?.length ? undefined : cachedRender(stored, view.bodies);
+  return hooksOf(active, "pre-install").length + hooksOf(active, "post-install").length > 0 ? active : undefined;
+}
+
 /**
  * Judges by the package's volumes and by the data that its hooks have left. If it has neither, one restored object is enough.
+ *
+ * @param created the objects that its hooks have created
  */
-export async function fateOfNamespace(record: PackageRecord, term: Term): Promise<NamespaceFate> {
-  const { active } = record;
-  if (active === undefined) return { kind: "lost" };
+export async function fateOfNamespace(
+  active: Render,
+  created: readonly HookRef[] | undefined,
+  term: Term,
+): Promise<NamespaceFate> {
   const objects = active.objects.filter((each) => namespaceOf(each) === active.namespace);
   const volumes = objects.filter((each) => each.kind === "PersistentVolumeClaim" || isWithClaimTemplates(each));
   const check = (all: readonly ManifestObject[]): Promise<readonly Finding[]> =>
     mapInParallel(all, (object) => checkObject(object, active.namespace, term));
-  const data = [...(await check(volumes)), ...(await checkHooks(record, active, term))];
+  const data = [...(await check(volumes)), ...(await checkHooks(active, created, term))];
   const restored = (data.length > 0 ? data : await check(objects)).find(({ isRestored }) => isRestored);
   const lost = data.find(({ isRestored }) => !isRestored);
   if (restored === undefined) return { kind: "lost" };
@@ -48,18 +111,22 @@ export async function fateOfNamespace(record: PackageRecord, term: Term): Promis
 }
 
 /** A hook's object counts as lost only if it had been created, was meant to stay, and is not created by an upgrade. */
-async function checkHooks(record: PackageRecord, active: Render, term: Term): Promise<readonly Finding[]> {
+async function checkHooks(
+  active: Render,
+  hookObjects: readonly HookRef[] | undefined,
+  term: Term,
+): Promise<readonly Finding[]> {
   const keysOf = (matches: (hook: ManifestObject) => boolean): readonly string[] =>
     hookRefs(active, active.hooks.filter(matches)).map(hookKey);
   const temporary = keysOf(
     (hook) =>
       policiesOf(hook).includes("hook-succeeded") || hook.hooks?.some((event) => event.endsWith("-upgrade")) === true,
   );
-  const created = record.hookObjects?.map(hookKey);
+  const created = hookObjects?.map(hookKey);
   const expected = keysOf(({ hooks }) => hooks?.some((event) => event.endsWith("-install")) === true).filter(
     (key) => !temporary.includes(key) && created?.includes(key) !== false,
   );
-  const refs = hookObjectsOf(record).filter(
+  const refs = withHookObjects(hookObjects, hookRefs(active)).filter(
     ({ kind, namespace }) => DATA_KINDS.includes(kind) && namespace === active.namespace,
   );
   const findings = await mapInParallel(refs, async (ref) => ({ ref, isRestored: cameBack(await read(ref, term)) }));

@@ -1,5 +1,6 @@
 import type { Render } from "../../../history/index.ts";
 import type { Renderer } from "../../../render/index.ts";
+import type { Rendered } from "../core/index.ts";
 import type { DryRun, DryRunContext } from "./take-over-dry-run.ts";
 
 /** The renders of one package's current input. */
@@ -22,10 +23,21 @@ export interface TakeOverContext extends DryRunContext {
   /** The Helm revision that `keelson adopt` has accepted (the uid of its Secret), or `NO_RELEASE`. */
   readonly accepted: string | undefined;
   readonly renders: Renders;
-  /**
-   * True if the package was uninstalled before. Objects that the uninstall left behind then do not count as an installation.
-   */
-  readonly isReinstalled?: boolean | undefined;
+}
+
+/** What the state knows about a package that may have to take over objects. */
+export interface Installation {
+  /** Its install hooks have run. */
+  readonly isInstalled: boolean;
+  /** It has been rendered before. Objects with its label, such as an uninstall leaves, then do not count as an installation. */
+  readonly isStored: boolean;
+}
+
+/** A render to store. The other fields are those of the life cycle's `Rendered`. */
+export interface Outcome extends Pick<Rendered, "hasRun" | "isAdopted" | "input"> {
+  readonly render: Render;
+  readonly isUpgrade: boolean;
+  readonly apis?: Rendered["apis"];
 }
 
 /** The live objects or Helm release that a package would take over. */

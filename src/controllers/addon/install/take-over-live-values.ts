@@ -100,7 +100,8 @@ function wholeOf({ initial, body }: ManifestObject): unknown {
   return parseJson(initial ?? body);
 }
 
-function withTree(object: ManifestObject, tree: unknown): ManifestObject {
+/** An object with other content. */
+export function withTree(object: ManifestObject, tree: unknown): ManifestObject {
   const { origin, warnings, package: ref } = object;
   const [changed] = loadText(stringifyJson(tree), "live.json").objects;
   if (changed === undefined) return object;

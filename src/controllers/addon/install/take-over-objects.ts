@@ -2,14 +2,14 @@
 // chart, if Keelson was reinstalled, or if the package had `mode: Unmanaged` or was renamed.
 
 import { isAborted } from "../../../errors/index.ts";
-import type { PackageRecord, Render } from "../../../history/index.ts";
+import type { Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData, isPruneDisabled, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { differences } from "../../../render/index.ts";
 import { type ValidPackage, withSubcharts } from "../../../source/index.ts";
+import { hooksOf } from "./hooks.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
-import { hasHooks, latestOf } from "./records.ts";
-import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
+import type { Candidate, Installation, TakeOverContext } from "./take-over-candidate.ts";
 import { dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";
 import { helmControllerOf, keelsonEntries, type Located, locate, mapInParallel } from "./take-over-managers.ts";
@@ -22,20 +22,22 @@ type Context = Omit<TakeOverContext, "accepted">;
 
 /** Compares a chart with its live objects. Undefined if no take-over is needed, and the chart can be applied normally. */
 export async function fromObjects(
-  record: PackageRecord,
+  { isInstalled, isStored }: Installation,
   found: ValidPackage,
   context: TakeOverContext,
 ): Promise<Candidate | undefined> {
   const { renders } = context;
-  const { isInstalled } = record;
   const render = await renders.first(isInstalled);
-  const existing = await existingObjects(record, render, context);
+  const existing = await existingObjects({ name: found.name, isStored }, render, context);
   if (existing.length === 0) return undefined;
   const twinsOf = await twinsFor(found, context);
   const twins = await twinsOf(isInstalled);
   const events = isInstalled ? (["pre-upgrade", "post-upgrade"] as const) : (["pre-install", "post-install"] as const);
   const isGenerating = twins.some(([a, b]) => differences(a, b).length > 0);
-  const isHarmless = !isGenerating && !events.some((event) => hasHooks(render, event));
+  const { hooks, mode } = found.descriptor.spec;
+  const runsHooks = hooks !== "Skip" && !(isInstalled && mode === "EnsureExists");
+  const hasHooks = (event: (typeof events)[number]): boolean => runsHooks && hooksOf(render, event).length > 0;
+  const isHarmless = !isGenerating && !events.some(hasHooks);
   // Without generated values or hooks, applying the chart over the existing objects is harmless, so a first installation
   // needs no comparison. If Keelson installed the objects before, compare anyway: the chart is then rendered as an upgrade,
   // which may produce different objects.
@@ -46,7 +48,7 @@ export async function fromObjects(
   const controller = existing.map(({ live }) => live && helmControllerOf(live)).find(Boolean);
   return {
     ...closest,
-    subject: `package ${record.name} has objects in the cluster, and no stored render or Helm release; it`,
+    subject: `package ${found.name} has objects in the cluster, and no stored render or Helm release; it`,
     obstacles: controller === undefined ? [] : [`is managed by ${controller}, which has to be stopped first`],
     isInstalled: true,
     isUpgrade: false,
@@ -89,7 +91,7 @@ async function closerOf(
 
 /** Returns the live objects whose existence shows that the chart is already installed. */
 async function existingObjects(
-  record: PackageRecord,
+  { name, isStored }: { readonly name: string; readonly isStored: boolean },
   { objects }: Render,
   context: TakeOverContext,
 ): Promise<readonly Located[]> {
@@ -97,8 +99,7 @@ async function existingObjects(
   const all = (await mapInParallel(ordinary, (object) => locate(object, context))).filter(
     ({ live }) => !isPruneDisabled(live?.metadata.annotations ?? {}),
   );
-  const isStored = latestOf(record) !== undefined || context.isReinstalled === true;
-  const isOwn = ({ live }: Located): boolean => live?.metadata.labels?.[PACKAGE_LABEL] === record.name;
+  const isOwn = ({ live }: Located): boolean => live?.metadata.labels?.[PACKAGE_LABEL] === name;
   const existing = all.filter(
     (each) =>
       each.live !== undefined && each.live.metadata.deletionTimestamp === undefined && !(isStored && isOwn(each)),

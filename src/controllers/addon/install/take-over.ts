@@ -1,9 +1,8 @@
 // Takes over a chart that is already installed. If that would restart a Pod, change a Secret or run a hook, the take-over
 // waits for `keelson adopt`.
 
-import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../errors/index.ts";
-import type { PackageRecord, Render } from "../../../history/index.ts";
+import type { Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { digestOf } from "../../../object/index.ts";
 import { firstExpiry, withMasksOf } from "../../../render/index.ts";
@@ -18,31 +17,28 @@ import {
 } from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
 import { identityOf, missingFrom } from "./object-identity.ts";
-import { withRender } from "./records.ts";
-import type { Candidate, TakeOverContext } from "./take-over-candidate.ts";
+import type { Candidate, Installation, Outcome, TakeOverContext } from "./take-over-candidate.ts";
 import { type DryRun, dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { asLive } from "./take-over-live-values.ts";
 import { installerEntries } from "./take-over-managers.ts";
 import { closestRender, fromObjects } from "./take-over-objects.ts";
 import { patchedOnce } from "./take-over-patches.ts";
 
-export type { Renders, TakeOverContext } from "./take-over-candidate.ts";
-
 const SHOWN_DIFFERENCES = 10;
 
 /**
- * Builds the first record of a chart that has no stored render for its name and namespace. Returns undefined if there is
+ * The first renders of a chart that has no stored render for its name and namespace. Returns undefined if there is
  * nothing to take over. Writes nothing.
  *
  * @throws KeelsonError `Refused`, with the differences, if the take-over needs `keelson adopt`
  */
 export async function takeOver(
-  record: PackageRecord,
+  installation: Installation,
   found: ValidPackage,
   context: TakeOverContext,
-): Promise<PackageRecord | undefined> {
+): Promise<readonly Outcome[] | undefined> {
   const release = await readRelease(found.descriptor.metadata, context);
-  const candidate = await (release ? fromRelease(release, found, context) : fromObjects(record, found, context));
+  const candidate = await (release ? fromRelease(release, found, context) : fromObjects(installation, found, context));
   if (candidate === undefined) return undefined;
   const { render, runs, isInstalled } = candidate;
   // Do not count a dry run that failed with a transient error as a change: that would turn the take-over into an upgrade.
@@ -52,18 +48,30 @@ export async function takeOver(
   if (failure !== undefined && !isUpgrade) throw failure;
   const revision = release?.uid ?? NO_RELEASE;
   if ((isUpgrade || candidate.obstacles.length > 0) && context.accepted !== revision)
-    throw refusal(record.name, { ...candidate, isUpgrade }, changes);
+    throw refusal(found.name, { ...candidate, isUpgrade }, changes);
 
-  const migrating = { ...record, isInstalled, isMigrating: true, owesHooks: false };
-  if (!isUpgrade) return { ...migrating, active: asTakenOver(candidate) };
+  if (!isUpgrade) return [{ render: asTakenOver(candidate), isUpgrade: render.isUpgrade === true, isAdopted: true }];
   const next = await context.renders.first(isInstalled);
   const objects = [...runs, ...(await leftOver(next, { runs, release }, context))].flatMap(asItRuns);
-  const active = { ...render, objects, expiry: firstExpiry(objects), input: digestOf(revision), merged: undefined };
-  return withRender(
-    { ...migrating, active: { ...active, parts: undefined, adopted: backupOf(record.name, release) } },
-    next,
-    randomUUID(),
-  );
+  const input = digestOf(revision);
+  // The upgrade replaces the generated values, as it would under Helm, so they count as the package's own.
+  const copy = {
+    objects,
+    input,
+    generated: next.generated,
+    merged: undefined,
+    parts: undefined,
+    capabilities: undefined,
+  };
+  const details = {
+    expiry: firstExpiry(objects),
+    adopted: backupOf(found.name, release),
+    isFailedInstall: !isInstalled,
+  };
+  return [
+    { render: { ...render, ...copy, ...details }, isUpgrade: render.isUpgrade === true, isAdopted: true, input },
+    { render: next, isUpgrade: isInstalled },
+  ];
 }
 
 /**
@@ -99,8 +107,17 @@ function isDeployed({ deployed, newest }: HelmRelease): boolean {
 }
 
 function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Render {
+  const uids = runs.flatMap(({ object, live }) =>
+    live?.metadata.uid === undefined ? [] : [[identityOf(object), live.metadata.uid] as const],
+  );
+  const inherited = new Map(uids.filter(([identity]) => render.generated?.has(identity)));
   const jobs = runs.filter((run) => run.hasSucceeded).map(({ target }) => `${target.namespace}/${target.name}`);
-  return { ...render, succeededJobs: jobs.length === 0 ? undefined : jobs, expiry: firstExpiry(render.objects) };
+  return {
+    ...render,
+    inherited,
+    succeededJobs: jobs.length === 0 ? undefined : jobs,
+    expiry: firstExpiry(render.objects),
+  };
 }
 
 /**

@@ -1,7 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { loadText } from "../../../manifest/index.ts";
 import { isOutdated } from "./capabilities.ts";
-import { afterFailure, hooksOf, newRun } from "./records.ts";
+import { afterFailure, attemptFor, hooksOf, jobOf } from "./hooks.ts";
+
+const HOOK = { render: 1, input: "a", phase: "pre", index: 0 } as const;
+const FIRST = attemptFor(HOOK, undefined, { id: "first", now: 0 });
+const FAILURE = { message: "", retry: undefined };
 
 describe("hooks", () => {
   it("are ordered by weight, then name, then kind", () => {
@@ -19,9 +23,26 @@ describe("hooks", () => {
 
   it("are retried after a minute at first, and after an hour at most", () => {
     const minutes = (failures: number) =>
-      (afterFailure({ ...newRun("", "pre-install"), failures }, { message: "" }, 0).failure?.retryAt ?? 0) / 60_000;
+      (afterFailure({ ...FIRST, failures }, FAILURE, 0).failure?.retryAt ?? 0) / 60_000;
 
     expect([0, 1, 5, 6, 2000].map(minutes)).toEqual([1, 2, 32, 60, 60]);
+  });
+
+  it("are retried at once after keelson retry", () => {
+    const failed = afterFailure(FIRST, FAILURE, 0);
+
+    expect(jobOf(failed, 59_999, undefined)?.status).toBe("failed");
+    expect(jobOf(failed, 60_000, undefined)?.status).toBe("retry");
+    expect(jobOf(failed, 1, 1)?.status).toBe("retry");
+  });
+
+  it.each([
+    { name: "the next hook", hook: { ...HOOK, index: 1 }, before: FIRST, id: "first" },
+    { name: "a retry", hook: HOOK, before: afterFailure(FIRST, FAILURE, 0), id: "first" },
+    { name: "a repetition of a success", hook: HOOK, before: FIRST, id: "new" },
+    { name: "another render", hook: { ...HOOK, render: 2 }, before: FIRST, id: "new" },
+  ])("mark the objects of $name with the $id id", ({ hook, before, id }) => {
+    expect(attemptFor(hook, before, { id: "new", now: 0 }).id).toBe(id);
   });
 });
 

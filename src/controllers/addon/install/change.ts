@@ -1,0 +1,217 @@
+// Decides what a package's changed files mean for what has run before: an installation, an upgrade, or a take-over.
+import { KeelsonError } from "../../../errors/index.ts";
+import { type Render, renderId } from "../../../history/index.ts";
+import { holdsData, parseRefKey } from "../../../object/index.ts";
+import { differences } from "../../../render/index.ts";
+import { renderManifests } from "../../../source/index.ts";
+import {
+  type Addon,
+  activeOf,
+  isInstalled,
+  NO_VERSION,
+  type RenderRequest,
+  renderOf,
+  type Render as Stored,
+  UNMANAGED,
+} from "../core/index.ts";
+import { keysFor } from "../stored/manifest-keys.ts";
+import { isWithClaimTemplates } from "../stored/rendered.ts";
+import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { withKeptValues } from "./kept-values.ts";
+import type { ProgramRenders } from "./program-renders.ts";
+import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
+import type { StepContext } from "./step.ts";
+import { lastRender, loadRender } from "./stored-render.ts";
+import { returnToAdopted, takeOver } from "./take-over.ts";
+import type { Outcome, TakeOverContext } from "./take-over-candidate.ts";
+import { locate, locateHook, mapInParallel } from "./take-over-managers.ts";
+
+/** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
+const ADOPTION_VALID_MS = 3_600_000;
+
+/** A request for the render of a package's files. */
+export interface Change extends StepContext {
+  readonly addon: Addon;
+  readonly found: IdentifiedPackage;
+  readonly request: RenderRequest;
+  readonly isPlan: boolean;
+}
+
+/** What has run before the change. */
+interface Past {
+  /** The render that an upgrade would follow. Undefined if there is none in the package's namespace. */
+  readonly stored: Stored | undefined;
+  readonly ran: Render | undefined;
+  readonly isUpgrade: boolean;
+}
+
+/** The render of release manifests, which needs no program. */
+export function listedRender(found: IdentifiedPackage): Render {
+  return { ...detailsOf(found), objects: renderManifests(found), hooks: [] };
+}
+
+/**
+ * The renders to store for a package's files. Writes nothing.
+ *
+ * @throws KeelsonError `Refused` if the change needs `keelson adopt`
+ */
+export async function renderChange(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
+  const { found, request, addon, ports, client, signal, isPlan } = change;
+  const { stored, ran, isUpgrade } = await pastOf(change);
+  const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
+  const context = { client, signal, renders, overridden: ports.overridden, accepted: acceptedRelease(change) };
+  const isRefresh = request.refresh !== undefined && request.refresh !== addon.refreshed;
+  const returned = ran === undefined || isRefresh ? undefined : await returnedTo(ran, change, context);
+  if (returned !== undefined) return [{ render: returned, isUpgrade, hasRun: true }];
+  if (found.descriptor.spec.chart !== undefined && ran?.chart === undefined) {
+    const taken = await takeOver({ isInstalled: isUpgrade, isStored: isKnown(addon) }, found, context);
+    if (taken !== undefined) return taken;
+  }
+  if (ran !== undefined) rejectEmptiedFiles(ran, found);
+  if (ran !== undefined) rejectEmptiedGenerators(ran, found);
+  const fresh = await withLiveValues(await renders.first(isUpgrade), { ...change, isUpgrade }, context);
+  const render = !isUpgrade && addon.namespaceUid !== undefined ? { ...fresh, resetsNamespace: true } : fresh;
+  const isSame =
+    ran !== undefined &&
+    isUpgrade &&
+    !isUnfinished(stored) &&
+    differences([...ran.objects, ...ran.hooks], [...render.objects, ...render.hooks]).length === 0;
+  if (!isSame) return [{ render, isUpgrade }];
+  // A new id would run the package's Jobs again. The computed one could differ, because masking more values changes it.
+  return [
+    {
+      render: { ...render, id: ran.chart && renderId(ran), succeededJobs: ran.succeededJobs },
+      isUpgrade,
+      hasRun: true,
+    },
+  ];
+}
+
+/** The render for files that match what runs, although the state has no render that fits them. */
+async function returnedTo(ran: Render, { found }: Change, context: TakeOverContext): Promise<Render | undefined> {
+  if (found.descriptor.spec.chart === undefined || ran.adopted === undefined) return undefined;
+  return returnToAdopted(ran, found, context);
+}
+
+/** Whether the state knows of an earlier installation whose objects may still have the package's label. */
+function isKnown({ renders, history }: Addon): boolean {
+  return (
+    renders.length > 0 && history.findLast(({ version }) => version.id !== NO_VERSION.id)?.version.id !== UNMANAGED.id
+  );
+}
+
+function isUnfinished(render: Stored | undefined): boolean {
+  return render !== undefined && render.hooksDone.pre + render.hooksDone.post < render.hooks.pre + render.hooks.post;
+}
+
+async function pastOf(change: Change): Promise<Past> {
+  const { addon, found, ports, signal } = change;
+  const stored = addon.isUninstalled === true ? undefined : precedingRender(change);
+  const ran = await loadRender(stored, ports.view.bodies, signal);
+  // If the state was lost, objects that run show that the install hooks have run.
+  if (stored === undefined || ran === undefined)
+    return { stored, ran, isUpgrade: addon.renders.length === 0 && isRunning(change) };
+  // An upgrade would skip the post-install hooks that have not succeeded.
+  const isRepeated = stored.input === found.input && !stored.isUpgrade && isUnfinished(stored);
+  const isGone =
+    ran.isFailedInstall === true || (await isNamespaceLost(change, ran)) || (await isDeletedByRollback(change, ran));
+  return { stored, ran, isUpgrade: !isRepeated && !isGone };
+}
+
+/** The last render in the package's namespace. After a move to another namespace, it counts only while it still runs. */
+function precedingRender({ addon, found, ports: { view } }: Change): Stored | undefined {
+  const isHere = (render: Stored | undefined): boolean =>
+    render?.details?.namespace === found.descriptor.metadata.namespace;
+  if (isHere(lastRender(addon))) return lastRender(addon);
+  const former = addon.history.map(({ version }) => renderOf(addon, version.render)).findLast(isHere);
+  const runs = [...(former?.manifests.members.keys() ?? [])].some((key) => {
+    const [ref, live] = [parseRefKey(key), view.rowOf(key)?.live];
+    return (
+      ref.namespace === former?.details?.namespace &&
+      !holdsData(ref) &&
+      live !== undefined &&
+      live.terminating === undefined
+    );
+  });
+  return runs ? former : undefined;
+}
+
+/** Whether the package has a live object of a kind that an uninstall would delete. */
+function isRunning({ name, ports: { view } }: Change): boolean {
+  return [...view.situation.cluster.labelledAs(name)].some((key) => {
+    const live = view.rowOf(key)?.live;
+    return (
+      live?.hasApplyEntry === true && live.terminating === undefined && !holdsData(live.ref) && !live.isPruneDisabled
+    );
+  });
+}
+
+/** The Helm revision that a recent `keelson adopt` has accepted. */
+function acceptedRelease({ name, ports: { view, clock } }: Change): string | undefined {
+  const adopt = view.control.packages?.get(name)?.adopt;
+  return adopt !== undefined && clock.now() - adopt.at < ADOPTION_VALID_MS ? adopt.release : undefined;
+}
+
+/**
+ * Whether the package was lost with its Namespace. Checks the objects again, because a restore may have ended since the last
+ * check. If the answer is unclear, only `keelson adopt` allows an upgrade.
+ */
+async function isNamespaceLost(change: Change, ran: Render): Promise<boolean> {
+  if (
+    ran.namespace !== lastRender(change.addon)?.details?.namespace ||
+    newNamespaceUid(change.ports, change.addon) === undefined
+  )
+    return false;
+  const { kind, doubt } = await fateOfNamespace(ran, change.addon.hookObjects, change);
+  if (doubt !== undefined && acceptedRelease(change) === undefined) {
+    const message = `${doubt}. Nothing was written: restore the rest, or upgrade without it with keelson adopt helm/${change.name}. For a new installation, delete what was restored`;
+    throw new KeelsonError("Refused", message);
+  }
+  return kind === "lost";
+}
+
+/**
+ * Whether a rollback to a revision without the chart has left nothing to upgrade: no object, apart from CRDs and Namespaces,
+ * and no volume. Hooks other than Jobs and Pods count too, because an installation would replace them.
+ */
+async function isDeletedByRollback(change: Change, ran: Render): Promise<boolean> {
+  if (isInstalled(activeOf(change.addon)) || ran.objects.some(isWithClaimTemplates)) return false;
+  const objects = ran.objects.filter(({ kind }) => kind !== "Namespace" && kind !== "CustomResourceDefinition");
+  const hooks = ran.hooks.filter(({ kind }) => kind !== "Job" && kind !== "Pod");
+  const located = [
+    ...(await mapInParallel(objects, (object) => locate(object, change))),
+    ...(await mapInParallel(hooks, (hook) => locateHook(hook, ran, change))),
+  ];
+  return objects.length > 0 && located.every(({ live }) => live === undefined);
+}
+
+/**
+ * Copies the live generated values of the objects that the package does not run yet. An installation also keeps those of its
+ * hooks. If an uninstall has left data, the values of objects that are gone come from the last render of the same files.
+ */
+async function withLiveValues(
+  render: Render,
+  change: Change & { isUpgrade: boolean },
+  { renders }: TakeOverContext,
+): Promise<Render> {
+  const { name, addon, found, ports, isUpgrade, client, signal } = change;
+  const keyOf = await keysFor(render.objects, client, signal);
+  const objects = render.objects.filter((object) => {
+    const item = ports.view.state.inventory.get(keyOf(object));
+    return item?.addon !== name || item.removal !== undefined || item.member?.isGenerated !== true;
+  });
+  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
+  const hasLeftData = last?.input === found.input && hasLeftovers(change, last);
+  const stored = hasLeftData ? await loadRender(last, ports.view.bodies, signal) : undefined;
+  const hooks = isUpgrade ? [] : render.hooks.filter(({ kind }) => kind === "Secret");
+  return withKeptValues(render, { objects, hooks, stored, twin: () => renders.again(isUpgrade) }, change);
+}
+
+function hasLeftovers({ ports: { view } }: Change, { manifests, details }: Stored): boolean {
+  const isLeft = (key: string): boolean => view.rowOf(key)?.live !== undefined;
+  return (
+    (details?.volumes ?? []).some(isLeft) ||
+    [...manifests.members].some(([key, { isGenerated }]) => isGenerated === true && isLeft(key))
+  );
+}
