@@ -3,9 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { decodeState, namesOf, STATE_KEY, type StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import type { Addon, Overview, Revisions } from "../../src/dashboard/index.ts";
 import { chartOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
+import { healthyVersionOf } from "../control-plane/healthy-versions.ts";
 import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
 import {
   configMap,
@@ -133,12 +134,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       await daemon.start();
       await until("all are ready", ({ addons, phase }) => addons?.ready === 24 && phase === "converged");
       kubelet = await Kubelet.start(plane(), "ERROR: column users.email exists already");
-      await eventually("ingress has a healthy revision", async () => {
-        const name = namesOf("platform").statusConfigMap;
-        const { stdout } = await plane().kubectl("get", "configmap", name, "-n", "keelson-system", "-o", "json");
-        const { data } = JSON.parse(stdout) as { readonly data: Record<string, string> };
-        return decodeState(data[STATE_KEY])?.healthy?.some(([addon]) => addon === "ingress") === true;
-      });
+      const get = async (path: string) => (await plane().kubectl("get", "--raw", path)).stdout;
+      await eventually("ingress has a healthy revision", () => healthyVersionOf(get, "ingress", "platform"));
 
       write(ingress("2.0.0", 1));
       await until("ingress is rolled back", has("rollback"));

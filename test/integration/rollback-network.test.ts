@@ -1,6 +1,5 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
-import { decodeState } from "../../src/controllers/addon/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
@@ -23,8 +22,7 @@ const untilSaid = (daemon: Daemon, text: RegExp) =>
     async () => expect(JSON.stringify(await daemon.status())).toMatch(text) ?? true,
     PATIENT,
   );
-const healthyOf = async (daemon: Daemon) =>
-  new Map(decodeState((await daemon.statusConfigMap())?.data?.state)?.healthy).get(NET)?.version;
+const healthyOf = (daemon: Daemon) => daemon.healthyRevision(NET);
 
 function onHost(name: string, tag: string, pod: object = CNI): KubeObject {
   const daemonSet = workloadOf("DaemonSet", name, tag) as KubeObject & { spec: { template: { spec: object } } };

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { decodeState } from "../../src/controllers/addon/index.ts";
 import { descriptor, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
+import { healthyVersionOf } from "../control-plane/healthy-versions.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { lookups, PATIENT, PLACED, prepare, STATIC_POD, startClient } from "./add-ons.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
@@ -71,10 +71,8 @@ describeWithNodes("the cluster's DNS as a chart", 1, (cluster) => {
     await eventually(
       "the newest revision counts as healthy",
       async () => {
-        const data = await status();
-        return (
-          new Map(decodeState(data.state)?.healthy).get("dns")?.revision === JSON.parse(data["status.json"]).revision
-        );
+        const healthy = await healthyVersionOf((path) => cluster().kubectl("get", "--raw", path), "dns");
+        return healthy !== undefined && healthy.until === undefined;
       },
       PATIENT,
     );

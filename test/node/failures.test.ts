@@ -2,8 +2,9 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
-import { decodeState, type StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/controllers/addon/index.ts";
 import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
+import { healthyVersionOf } from "../control-plane/healthy-versions.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
 import { describeWithNodes } from "./describe-with-nodes.ts";
 
@@ -33,7 +34,8 @@ describeWithNodes("releases that fail on real kubelets", 2, (cluster) => {
   const addon = async (name: string) => (await status()).addons?.find((each) => each.name === name);
   const pinOf = (name: string) =>
     until(`${name} is pinned`, async () => (await status()).pins?.find((pin) => pin.addon === name));
-  const healthy = async (name: string) => new Map(decodeState((await stored()).state)?.healthy).get(name)?.version;
+  const healthy = async (name: string) =>
+    (await healthyVersionOf((path) => cluster().kubectl("get", "--raw", path), name))?.revision;
   const upgrade = async (name: string, values: object, annotations: object) => {
     const before = await healthy(name);
     write(name, values, annotations);

@@ -7,7 +7,6 @@ import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
 import {
   AddonController,
   type AddonOptions,
-  decodeState,
   namesOf,
   type SetNames,
   type StatusReport,
@@ -23,6 +22,7 @@ import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/i
 import { createLogger } from "../../../src/log/index.ts";
 import { ApiHealth } from "../../../src/setup/index.ts";
 import { DirectorySource, type Source } from "../../../src/source/index.ts";
+import { healthyVersionOf } from "../../control-plane/healthy-versions.ts";
 import { eventually } from "../../control-plane/index.ts";
 import { clientOf, type Live } from "./admin.ts";
 import type { Plane } from "./embedded-plane.ts";
@@ -185,11 +185,13 @@ export class Daemon {
 
   /** Waits until the daemon has recorded a healthy version of the add-on, which automatic rollback can return to. */
   async knowsHealthy(addon: string): Promise<void> {
-    await eventually(
-      `${addon} is stored as healthy`,
-      async () => decodeState((await this.statusConfigMap())?.data?.state)?.healthy?.some(([name]) => name === addon),
-      { timeoutMs: 60_000 },
-    );
+    await eventually(`${addon} is stored as healthy`, () => this.healthyRevision(addon), { timeoutMs: 60_000 });
+  }
+
+  /** The revision of the add-on's last healthy version. */
+  async healthyRevision(addon: string): Promise<number | undefined> {
+    const get = async (path: string): Promise<string> => (await this.#client.raw("GET", path)).body;
+    return (await healthyVersionOf(get, addon, this.names.set))?.revision;
   }
 
   /** Ends the daemon as SIGKILL does: no further request reaches the API server. */

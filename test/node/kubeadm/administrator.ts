@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import { decodeState, type StatusReport } from "../../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../../src/controllers/addon/index.ts";
+import { healthyVersionOf } from "../../control-plane/healthy-versions.ts";
 import { eventually, repositoryRoot } from "../../control-plane/index.ts";
 import { guideSections } from "../../e2e/guide-sections.ts";
 import type { Cluster } from "../cluster.ts";
@@ -68,8 +69,8 @@ export class Administrator {
   /** Waits until these add-ons have a version to which a rollback can return. */
   async untilProtected(...addons: readonly string[]): Promise<void> {
     const isProtected = async (): Promise<boolean> => {
-      const state = decodeState(await this.get("configmap -n keelson-system keelson-status", ".data.state"));
-      return addons.every((addon) => new Map(state?.healthy).has(addon));
+      const get = (path: string): Promise<string> => this.sh(`kubectl get --raw ${path}`);
+      return (await Promise.all(addons.map((addon) => healthyVersionOf(get, addon)))).every(Boolean);
     };
     await eventually("the add-ons count as healthy", isProtected, SLOW);
   }
