@@ -91,3 +91,4 @@ export {
   type Waiting,
 } from "./step.ts";
 export { executeStep } from "./worker.ts";
+export { type ChartRelease, NOTHING_DESIRED } from "./desired.ts";

@@ -57,20 +57,6 @@ describe("FinishedJobs", () => {
   });
 
   it.each([
-    ["succeeded", { expires: 0 }, true],
-    ["failed", { expires: 0, hasFailed: true }, false],
-    ["was deleted while it ran", {}, false],
-    ["came from another manifest", { expires: 0, applied: digest(2) }, false],
-  ])("decides about a Job that %s while the files were outdated", (_, state, isDone) => {
-    const jobs = new FinishedJobs(clock);
-
-    jobs.seenWithoutManifest(live(of, state));
-
-    expect(jobs.isDone(desired(of), { id: "current" })).toBe(isDone);
-    expect(jobs.isDone(desired(of), { id: "next" })).toBe(false);
-  });
-
-  it.each([
     ["an earlier run", 1, true],
     ["the same run", 2, false],
     ["a run of unknown age", undefined, false],

@@ -154,18 +154,6 @@ export class FinishedJobs {
     }
   }
 
-  /**
-   * Records the success of a Job whose manifest this process does not have, because its files are outdated. The leader that
-   * created the Job may have stopped before it stored a record.
-   */
-  seenWithoutManifest({ key, applied, expires, hasFailed, package: of }: LiveRecord): void {
-    if (applied === undefined || expires === undefined) return;
-    this.#running.delete(key);
-    if (hasFailed === true) return;
-    this.#others.delete(key);
-    this.#jobs.set(key, { key, digest: applied, expires, ...(of !== undefined && { package: of }) });
-  }
-
   /** The back-off of a failed Job that is desired but missing. Undefined if there is no back-off, or if it has ended. */
   backoffOf({ key, digest }: DesiredObject): JobBackoff | undefined {
     const job = this.#jobs.get(key);

@@ -230,9 +230,11 @@ export class Findings {
   }
 
   /** The rule `unproven` decides about the objects of another addon manager, and a live mark speaks for itself. */
-  #unconfirmed({ item, live }: Subject): Finding | undefined {
+  #unconfirmed({ item, live, doubt }: Subject): Finding | undefined {
     if (live?.isProven !== true || live.isPruneDisabled) return undefined;
-    if (item === undefined && this.#ports.view.isUnstored) return undefined;
+    const { situation } = this;
+    if (item === undefined && this.#ports.view.isUnstored)
+      return situation.state.doubt && { ...untilConfirmed(describeDoubt(situation)), rule: "doubtful-source", doubt };
     return { rule: "not-confirmed", effect: "confirm", message: item === undefined ? UNKNOWN : UNPROTECTED };
   }
 
