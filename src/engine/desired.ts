@@ -97,6 +97,8 @@ export interface DesiredSet extends DeprecatedAddons {
    * contains the object's last applied manifest, if that is known.
    */
   readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
+  /** More resources to watch in full, because objects of them are about to be desired. */
+  readonly expected?: readonly ApiResource[] | undefined;
   /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
   readonly shadowed?: ReadonlyMap<string, DesiredObject> | undefined;
   readonly remarks: readonly SetRemark[];
@@ -355,9 +357,4 @@ async function possibleRefs(manifest: MentionedObject, context: ResolveContext):
   const namespaced = at(namespaceOf(manifest) ?? context.defaultNamespace);
   if (resource === undefined) return [namespaced, at("")];
   return [resource.namespaced ? namespaced : at("")];
-}
-
-/** Whether the desired set stands in for outdated files. It may then lack objects that the newest files declare. */
-export function isLagging({ policies, isHeld }: DesiredSet): boolean {
-  return policies?.isSuspended === true && !isHeld;
 }

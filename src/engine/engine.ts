@@ -151,6 +151,11 @@ export class Engine {
     void this.pass().catch(() => {});
   }
 
+  /** Whether a user has confirmed the deletion of the object with this uid. */
+  isConfirmed(uid: string): boolean {
+    return this.#judge.isConfirmed(uid);
+  }
+
   /** Retries an add-on's failed objects now, without waiting for their back-off. */
   retry(addon: string): void {
     this.#objects.retry((_, key) => this.addonOf(key) === addon);

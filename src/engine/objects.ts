@@ -3,7 +3,7 @@ import type { KeelsonError } from "../errors/index.ts";
 import { addonOf } from "../manifest/index.ts";
 import type { SecretMask } from "../object/index.ts";
 import { decide, isLeavingJob, type ObjectFacts, staysEnsured } from "./decide.ts";
-import { type DesiredObject, type DesiredSet, isLagging, NOTHING_DESIRED } from "./desired.ts";
+import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
 import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
 import { type Baseline, baselineOf, type LiveRecord } from "./live/record.ts";
@@ -189,15 +189,6 @@ export class Objects {
     for (const { key } of jobs) this.reconsider(key);
   }
 
-  /**
-   * Marks objects as never seen in the cluster. `keys` are the objects that the previous leader had not applied yet. This
-   * process may have seen an older object with the same name. It would then wrongly report the new object's creation as a
-   * drift revert.
-   */
-  rememberUnapplied(keys: readonly string[]): void {
-    for (const row of keys.flatMap((key) => this.#rows.get(key) ?? [])) this.#change(row, { wasThere: false });
-  }
-
   /** Loads the hashes (`LiveRecord.fingerprint`) of the objects that another process found in sync. */
   rememberVerified(fingerprints: readonly string[] = []): void {
     this.#verified = new Set(fingerprints);
@@ -351,7 +342,6 @@ export class Objects {
     const of = desired?.manifest.package;
     const release = of?.isChart === true ? this.#desired.releases?.get(of.name) : undefined;
     if (desired !== undefined && live !== undefined) jobs.seen(desired, live, release);
-    else if (live !== undefined && isLagging(this.#desired)) jobs.seenWithoutManifest(live);
     const isAbsent = desired !== undefined && row.isKnown && (live === undefined || isLeavingJob(live));
     row.isDone = isAbsent && jobs.isDone(desired, release);
     // Forget that a finished Job existed. Otherwise, recreating the Job in a later upgrade would be reported as reverting

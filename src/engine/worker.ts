@@ -122,7 +122,6 @@ export class Worker {
     const { key, decision } = row;
     if (decision.kind === "step") return decision.step;
     if (decision.kind !== "candidate" || !watches.isSynced) return undefined;
-    await judge.recall(term);
     let removal = judge.removalOf(key);
     if (removal?.kind === "step" || isNeeded(removal)) removal = await judge.finalCheckOf(key, term);
     // Read this object's dependents in the background, so that a slow list request does not block a worker that could

@@ -146,5 +146,6 @@ export {
   RECREATE_ANNOTATION,
   ROLLBACK_AFTER_ANNOTATION,
   SYSTEM_NAMESPACES,
+  UNSAVED_ANNOTATION,
 } from "./well-known.ts";
 export { hasNodeNetwork, isLongRunning, isWorkload, POD_KINDS } from "./workloads.ts";

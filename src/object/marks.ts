@@ -19,6 +19,7 @@ import {
   RECREATE_ANNOTATION,
   ROLLBACK_AFTER_ANNOTATION,
   SET_LABEL,
+  UNSAVED_ANNOTATION,
 } from "./well-known.ts";
 
 /** Helm's annotation: the value `keep` has the same effect as `keelson.dev/prune: disabled`. */
@@ -42,6 +43,7 @@ const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
  */
 const OWN_KEYS: ReadonlySet<string> = new Set([
   APPLIED_ANNOTATION,
+  UNSAVED_ANNOTATION,
   ADOPTED_ANNOTATION,
   PACKAGE_LABEL,
   HOOK_ATTEMPT_ANNOTATION,

@@ -10,6 +10,9 @@ export const CLUSTER_SERVICE_LABEL = "kubernetes.io/cluster-service";
  * namespace and name, so it does not match on a copy of the object.
  */
 export const APPLIED_ANNOTATION = "keelson.dev/applied";
+
+/** Marks an object that was written while the state could not be. Its value identifies the state that lacks that write. */
+export const UNSAVED_ANNOTATION = "keelson.dev/unsaved";
 /** Annotation: `true` on an object that already existed in the cluster before it was added to an add-on's manifests. */
 export const ADOPTED_ANNOTATION = "keelson.dev/adopted";
 /** Annotation: `disabled` keeps an object from being pruned. See also {@link PRUNE_CONFIRM}. */

@@ -1,6 +1,6 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { decodeState, namesOf, readOwn, STATE_KEY, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
+import { namesOf, readOwn, STATE_KEY, SYSTEM_NAMESPACE, sourceNameIn } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from "../kube/index.ts";
 
@@ -25,7 +25,7 @@ export async function withDefaultNamespace(
     const name = namesOf(settings.set).statusConfigMap;
     const saved = (await readOwn(client, name, signal))?.data[STATE_KEY];
     if (saved === undefined && (await hasFormerState(client, name, signal))) return config;
-    const source = saved === undefined ? "" : decodeState(saved)?.source?.source;
+    const source = saved === undefined ? "" : sourceNameIn(saved);
     if (source === "") return { ...config, namespace: "default" };
     // The saved source name ends with the namespace in parentheses. State that was imported from an earlier Keelson release
     // lacks this suffix. Those releases used the Pod's namespace, so fall back to that.

@@ -18,7 +18,7 @@ export function setOptions(
     source: sourceName(settings),
     set: settings.set,
     environment: settings.environment,
-    node: nodeOf(settings, io),
+    ...nodeOf(settings, io),
     isRemote: isRemotePath(settings.addonPath),
     instance,
     intervalMs: settings.intervalMs,
@@ -32,19 +32,16 @@ export function setOptions(
   };
 }
 
-/**
- * This host's name, which Keelson uses to compare the copies of the add-on directory on different hosts. Undefined in two
- * cases:
- * - Leader election is disabled.
- * - Keelson runs in a Pod and uses its own Lease. All such Pods read the same source, so there is nothing to compare. Their
- *   names also change with every rollout.
- */
+/** The name of this host or Pod, by which Keelson compares its files with those of others. None without leader election. */
 function nodeOf(
   { leaderElect, hostname: name }: Settings,
   { environment }: Pick<OperationIo, "environment">,
-): string | undefined {
-  if (leaderElect === "always" || (leaderElect === "lease" && environment.KUBERNETES_SERVICE_HOST)) return undefined;
-  return name === "" ? hostname() : name;
+): Pick<SetOptions, "node" | "isPod"> {
+  if (leaderElect === "always") return {};
+  return {
+    node: name === "" ? hostname() : name,
+    isPod: leaderElect === "lease" && Boolean(environment.KUBERNETES_SERVICE_HOST),
+  };
 }
 
 /** Keelson's name and version, for the tooling annotation of an ApplySet parent. */

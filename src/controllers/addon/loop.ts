@@ -1,33 +1,28 @@
-import { Signal, withTimeout } from "../../async/index.ts";
-import {
-  type Change,
-  type EngineListener,
-  type EngineOptions,
-  type EngineStatus,
-  type SetRemark,
-  UNTIL_RESUMED,
-} from "../../engine/index.ts";
+import { Signal } from "../../async/index.ts";
+import type { Change, EngineListener, EngineOptions, EngineStatus, SetRemark } from "../../engine/index.ts";
 import { isAborted, type KeelsonError, messageOf } from "../../errors/index.ts";
-import type { RevisionStore } from "../../history/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { haveSameItems } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import { suspendedByImport, suspendedByInvalidPauses } from "./control/suspension.ts";
-import { isRefreshed } from "./install/next-step.ts";
-import { packageSteps } from "./install/package-steps.ts";
 import { changeEntry, type Entry } from "./journal-entries.ts";
 import { loopStatus } from "./loop-status.ts";
+import { AGAIN_MS, LoopSteps } from "./loop-steps.ts";
 import { SetParts } from "./parts.ts";
-import { activeArtifact } from "./revisions/artifacts.ts";
 import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
-import { activeRevisionsOf, wereIgnored } from "./state/active-revisions.ts";
 import { type Control, isSamePin, type Pin } from "./state/control.ts";
+import type { FormerState } from "./state/former-home.ts";
+import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
-import { type SavedState, STATUS_KEY, savedStateOf } from "./state/saved-state.ts";
-import { unrecordedOf } from "./state/unrecorded.ts";
+import { decodeState, STATUS_KEY, savedStateOf } from "./state/saved-state.ts";
 import { ChangeMemory } from "./status/change-memory.ts";
+import { activeArtifact, newestRevision } from "./status/source-state.ts";
 import type { StatusInput } from "./status/status.ts";
 import type { LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { StatusWriter } from "./status/status-writer.ts";
+import { isConverting } from "./stored/fence.ts";
+import { finishConversion } from "./upgrade/index.ts";
 
 /** Observes a loop, for logs, metrics or the dashboard. Called synchronously; must not throw. */
 export interface LoopListener {
@@ -51,17 +46,17 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
   readonly leader?: LeaderReport | undefined;
   /** The status ConfigMap at the start. */
   readonly stored: OwnConfigMap | undefined;
-  /** The state and revisions that an older Keelson release stored, if they are not imported yet. */
-  readonly former?: { readonly state: SavedState | undefined; readonly store: RevisionStore } | undefined;
+  /** The state that an earlier release has in kube-system, if it is not imported yet. */
+  readonly former?: FormerState | undefined;
 }
 
 const SELF_CHECK_MS = 5 * 60_000;
-/** Debounce times, because changes come in bursts. Health checks iterate over all objects, so they wait longer. */
-const TOGETHER_MS = { packages: 20, health: 100 } as const;
-/** The delay before the loop runs again while it waits for a timer to expire. */
-const AGAIN_MS = 500;
+/** How long to wait for more events. Health checks iterate over all objects, so they wait longer. */
+const TOGETHER_MS = { decisions: 20, health: 100 } as const;
 const RETRY_MS = 2_000;
-const STORE_WITHIN_MS = 5_000;
+const STORE_RETRY_MS = 5_000;
+/** How long the first decision waits for the engine to list the cluster. */
+const SYNC_WITHIN_MS = 5_000;
 
 /**
  * Manages the life cycle of a set's add-ons. The daemon runs this loop indefinitely, `keelson apply` runs it until it is
@@ -75,166 +70,230 @@ export class AddonLoop {
   readonly #memory: ChangeMemory = new ChangeMemory();
   readonly #changed: Signal = new Signal();
   readonly #writer: StatusWriter | undefined;
-  readonly #startSteps: ReturnType<typeof packageSteps>;
+  readonly #steps: LoopSteps;
   #term: Term | undefined;
   #imported: Pin | undefined;
-  /** The files, package inputs, requests and pins at the last check, as JSON. Used to detect a user's change. */
-  #input = "";
+  /** The generation, revision, files and requests at the last check. Used to detect a user's change. */
+  #input: readonly unknown[] = [];
+  /** Whether a user's change or the end of a render waits for the loop, which then does not wait for more events. */
+  #isUrgent = false;
+  #isRunning = false;
+  #retriesAt = 0;
+  /** The files whose environment and overrides are stored. */
+  #settingsOf: AddonSnapshot | undefined;
 
   constructor(ports: SetPorts, options: LoopOptions, signal: AbortSignal) {
-    const { mode, listener, stored, former, admit } = options;
+    const { mode, listener, stored, former, admit, isBound = false } = options;
     [this.#ports, this.#options, this.#signal] = [ports, options, signal];
-    this.parts = new SetParts(ports, options, {
-      mode,
+    const shared = {
       signal,
-      state: former?.state ?? savedStateOf(stored?.data),
-      engine: { listener: this.#engineListener(), selfCheckMs: SELF_CHECK_MS, ...(admit && { admit }) },
-      note: (entry) => this.note(entry),
+      note: (entry: Entry) => this.note(entry),
       term: () => (this.#term?.signal.aborted === false ? this.#term : undefined),
-      store: () => this.#store().catch(() => {}),
+    };
+    this.parts = new SetParts(ports, options, {
+      ...shared,
+      ...{ mode, isBound, former },
+      state: former === undefined ? savedStateOf(stored?.data) : decodeState(former.saved),
+      engine: { listener: this.#engineListener(), selfCheckMs: SELF_CHECK_MS, ...(admit && { admit }) },
       onDirectory: (directory) => {
         listener.onDirectory?.(directory);
-        this.changed();
-      },
-      onDeclared: () => {
-        listener.onDeclared?.(this.parts.engine.desired.remarks);
-        void this.parts.noteDirectory(signal);
-        if (this.#term?.signal.aborted === false && this.parts.rollback.times.noteUpgrades())
-          this.#writer?.changed(true);
-        this.#reportNewInput();
-        this.changed();
-      },
-      onDeclareError: (error) => {
-        if (mode !== "daemon") throw error;
-        ports.clock.after(AGAIN_MS, () => void (signal.aborted || this.parts.versions.declare()));
+        this.#isUrgent = true;
+        this.#wake();
       },
       onRollback: (addon, cause) => listener.onRollback?.(addon, cause),
-      onChange: () => this.changed(),
+      onEdit: () => (this.#isRunning ? this.#wake() : this.#decideSoon()),
+      onChange: (isUrgent) => {
+        this.parts.cycle.invalidate();
+        this.#writer?.changed(isUrgent);
+        this.#wake();
+      },
     });
-    this.#startSteps = packageSteps(this.parts, ports.clock);
+    const onDeclared = (): void => {
+      listener.onDeclared?.(this.parts.engine.desired.remarks);
+      this.#reportNewInput();
+      this.changed();
+    };
+    this.#steps = new LoopSteps(this.parts, ports, options, { ...shared, onDeclared });
     // When a single file is applied, write no status: that file is only a part of the set.
     this.#writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
   }
 
-  /** Restores the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
+  /** Reads the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
   async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
+    const { pipeline, keeper, nodes, cycle } = this.parts;
     this.#memory.restore(stored?.data[STATUS_KEY]);
-    this.parts.unrecorded.restore(unrecordedOf(stored));
-    // Restore the renders first, because the active revisions are checked against them.
-    await this.parts.pipeline.restore(stored, control.environment, this.#signal);
-    await this.onControl(control, stored ?? null);
+    cycle.onControl(control);
+    await this.#steps.cycle.exclusively(() =>
+      Promise.all([keeper.load(stored, this.#signal), nodes?.read(this.#signal)]),
+    );
+    cycle.invalidate();
+    await pipeline.restore(stored, control.environment, this.#signal);
+    await this.onControl(control);
   }
 
-  /** Called with the control ConfigMap, and with the status ConfigMap if that was read too (`null` if there is none). */
-  async onControl(control: Control, stored?: OwnConfigMap | null): Promise<void> {
-    const { pauses, packages, confirmations, versions, engine, store } = this.parts;
+  /** Reads the state again, and passes it to the engine. */
+  async reload(): Promise<void> {
+    await this.#steps.cycle.exclusively(() => this.#steps.reload(this.#signal));
+    await this.decide();
+  }
+
+  /** Writes the state again if it was deleted from the cluster. */
+  repair(signal: AbortSignal): Promise<void> {
+    return this.#steps.cycle.exclusively(() => this.parts.keeper.repair(signal)).finally(() => this.#wake());
+  }
+
+  /** Stores the decisions that are due, if this process may. Resolves when the engine has the state. */
+  decide(): Promise<void> {
+    return this.#steps.decide();
+  }
+
+  /** For a plan: see `LoopSteps.preview`. */
+  preview(term: Term): Promise<void> {
+    return this.#steps.preview(term);
+  }
+
+  /** Starts the renders and hooks that are due. */
+  startTasks(term: Term): void {
+    this.#steps.startTasks(term);
+  }
+
+  /** Whether a decision is waiting to be stored. */
+  get isDue(): boolean {
+    return this.#steps.cycle.isDue;
+  }
+
+  /** Called with each snapshot of a daemon's source. */
+  onSnapshot(snapshot: ManifestSnapshot): void {
+    this.parts.pipeline.take(snapshot, this.#signal).catch((error: unknown) => {
+      // Discovery may have failed for a moment.
+      const retry = (): void => void (this.#signal.aborted || this.#wake());
+      if (!isAborted(error)) this.#ports.clock.after(this.#onFailure(error), retry);
+    });
+  }
+
+  /** Called when the entries of the nodes have changed. */
+  onNodes(): void {
+    this.parts.cycle.invalidate();
+    this.#wake();
+  }
+
+  /** Deletes the stores of an earlier release, if the process that converted them was stopped before it could. */
+  async finishConversion(control: OwnConfigMap | undefined, { client, signal }: Term): Promise<void> {
+    const { keeper, names } = this.parts;
+    if (!isConverting(control) || !keeper.isLoaded || keeper.isImported) return;
+    const revisionNamespace = this.#options.revisions?.namespace ?? SYSTEM_NAMESPACE;
+    await finishConversion({ client, names, revisionNamespace }, signal).catch((error: unknown) =>
+      this.#onFailure(error),
+    );
+  }
+
+  /** Called with the control ConfigMap. */
+  async onControl(control: Control): Promise<void> {
+    const { pauses, confirmations, cycle, engine, pipeline, names } = this.parts;
     const { changeLog } = this.#ports;
     const fields = {
-      configMap: this.parts.names.controlConfigMap,
+      configMap: names.controlConfigMap,
       faults: control.invalid.map(({ message }) => message).join("; "),
     };
     if (fields.faults === "") changeLog.clear("control");
     else changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
-    // End pauses only once the engine has the active versions, because a rollback or resume may have arrived with this update.
+    // End pauses only once the engine has the versions that follow, so that an outdated one is not applied in between.
     const endPauses = pauses.extend(control.pauses, suspendedByInvalidPauses(control));
-    for (const [addon, { retry, refresh }] of control.packages ?? []) {
-      const before = this.parts.records.control.packages?.get(addon);
-      if (retry !== before?.retry) engine.retry(addon);
-      if (refresh !== before?.refresh) this.parts.dependencies.waitAgain(addon);
-    }
-    packages.onControl(control);
+    for (const [addon, { retry }] of control.packages ?? [])
+      if (retry !== cycle.control.packages?.get(addon)?.retry) engine.retry(addon);
+    cycle.onControl(control);
     confirmations.onControl(control);
-    const isNewImport = !isSamePin(control.suspended, this.#imported);
-    this.#imported = control.suspended;
-    if (isNewImport && control.suspended !== undefined) pauses.suspend("import", () => UNTIL_RESUMED);
-    const active = stored === undefined ? undefined : activeRevisionsOf(stored ?? undefined);
-    await versions.onControl(control, active, wereIgnored(stored ?? undefined) ? [] : active);
-    // A pending refresh suspends writes until the chart is rendered. That must begin before the chart's pause ends.
-    if (packages.states.some(({ record, situation }) => isRefreshed(record, situation)))
-      await this.parts.pipeline.update();
-    endPauses();
-    await this.parts.pipeline.onEnvironment(control.environment, this.#signal);
-    // Update the packages, because a new or removed pin changes whether a package may be rendered.
-    await this.parts.pipeline.update();
-    if (isNewImport) {
-      const suspended = await suspendedByImport(control, this.#options.former?.store ?? store, this.#signal);
-      // Wait for the engine first: writes must stay suspended until the new active version has taken effect.
-      await engine.whenIdle();
-      if (isSamePin(control.suspended, this.#imported)) pauses.suspend("import", suspended);
+    if (!isSamePin(control.suspended, this.#imported)) {
+      this.#imported = control.suspended;
+      pauses.suspend("import", suspendedByImport(control, cycle));
     }
-    this.changed();
+    await pipeline.onEnvironment(control.environment, this.#signal);
+    await this.decide().catch((error: unknown) => this.#onFailure(error));
+    endPauses();
+    this.#reportNewInput();
+    this.#wake();
   }
 
-  /** Begins a leadership term by storing the active versions. Call it before the engine writes. */
+  /** Begins a leadership term by accepting the files. Call it before the engine writes. */
   async begin(term: Term): Promise<void> {
+    const { applySet, engine, health, cycle } = this.parts;
+    const { clock } = this.#ports;
+    await this.decide();
+    // A state from a backup is compared with all objects. Any other is only used with more care until they are known.
+    const isRestored = cycle.state.digest === undefined && cycle.state.addons.size > 0;
+    const deadline = clock.monotonic() + (isRestored ? Infinity : SYNC_WITHIN_MS);
+    while (this.#options.mode === "daemon" && !engine.health.isSynced && clock.monotonic() < deadline)
+      await clock.sleep(10, term.signal);
     this.#term = term;
-    await this.#store().catch((error: unknown) => this.#onFailure(error));
-    const { revisions, unrecorded, applySet, engine, lag, rollback } = this.parts;
-    await Promise.all([
-      revisions && unrecorded.begin(term, engine.desired, lag.lag !== undefined),
-      applySet?.begin(engine, term.signal),
-      this.parts.network.beforeApply(term),
-      this.parts.noteDirectory(term.signal),
-      // Detect renamed add-ons before the first prune. That prune may have to wait until a renamed add-on is healthy.
-      rollback.renames.followUpgraded(term.signal).catch((error: unknown) => this.#onFailure(error)),
-    ]);
+    cycle.invalidate();
+    await this.#storeSettings(term)
+      .then(() => this.decide())
+      .catch((error: unknown) => this.#onFailure(error));
+    await Promise.all([applySet?.begin(engine, term.signal), health.beforeApply(term)]);
   }
 
   /** Runs the loop until `stopping` aborts, or until `isDone` returns true after an iteration. */
   async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
-    const { revisions, applySet, dependencies, rollback } = this.parts;
-    const { clock } = this.#ports;
+    const [{ applySet, health }, { clock }] = [this.parts, this.#ports];
     this.#writer?.begin(term);
-    revisions?.begin(term);
     if (this.#options.prune.isPartial !== true) applySet?.follow(term);
-    for (;;) {
-      const againMs = await this.#step(term).catch((error: unknown) => this.#onFailure(error));
-      if (await isDone?.()) return;
-      const waitMs = isDone === undefined ? againMs : Math.min(againMs ?? AGAIN_MS, AGAIN_MS);
-      const cancel = waitMs === undefined ? undefined : clock.after(waitMs, () => this.#changed.notify());
-      await this.#changed.wait(stopping).finally(cancel);
-      await clock.sleep(dependencies.isUsed || rollback.isUsed ? TOGETHER_MS.health : TOGETHER_MS.packages, stopping);
+    this.#isRunning = true;
+    try {
+      for (;;) {
+        this.#isUrgent = false;
+        const againMs = await this.#step(term).catch((error: unknown) => this.#onFailure(error));
+        if (await isDone?.()) return;
+        const waitMs = isDone === undefined ? againMs : Math.min(againMs, AGAIN_MS);
+        const cancel = waitMs === Infinity ? undefined : clock.after(waitMs, () => this.#changed.notify());
+        await this.#changed.wait(stopping).finally(cancel);
+        if (!this.#isUrgent) await clock.sleep(health.isUsed ? TOGETHER_MS.health : TOGETHER_MS.decisions, stopping);
+      }
+    } finally {
+      this.#isRunning = false;
     }
   }
 
-  /**
-   * At the end of a leadership term, writes the status and the newest revision. The next leader relies on that revision.
-   * `isInterrupted` means that writes were aborted midway. A revision is then stored only if all its objects were applied.
-   */
-  async end(term: Term, isInterrupted = false): Promise<void> {
+  /** At the end of a leadership term, stores how far the active versions have got, and the status. */
+  async end(term: Term): Promise<void> {
     const failing =
       (what: string) =>
       (error: unknown): void => {
         if (!isAborted(error)) this.#ports.log.warn("cannot store {what}: {error}", { what, error: messageOf(error) });
       };
-    await this.parts.revisions?.[isInterrupted ? "flush" : "end"](term.signal).catch(failing("a revision"));
-    await Promise.all([this.#writer?.flush(term).catch(failing("the status")), this.parts.noteDirectory(term.signal)]);
+    this.#term = term;
+    await this.decide().catch(failing("the state"));
+    await this.#writer?.flush(term).catch(failing("the status"));
+    this.#term = undefined;
   }
 
-  /** Writes the status and a revision again, even if they have not changed. */
+  /** Writes the status again, even if it has not changed. */
   rewrite(term: Term): void {
     this.#writer?.begin(term);
-    this.parts.revisions?.begin(term);
   }
 
-  /**
-   * Call this when anything in the status may have changed. In a daemon, this wakes the loop only if the set uses packages,
-   * dependencies, pins or another feature that the loop drives. The engine handles plain manifests alone.
-   */
+  /** Call this when an object may have changed in the cluster. It wakes the loop only if a decision can depend on that. */
   changed(): void {
-    const { revisions, applySet, packages, pipeline, dependencies, rollback, versions, records } = this.parts;
-    this.#writer?.changed(rollback.isUnstored);
-    revisions?.changed();
+    const { applySet, cycle, health, packages } = this.parts;
+    cycle.touch();
+    this.#writer?.changed();
     applySet?.changed();
     this.#options.listener.engine.onStatus();
-    const isUsed =
-      !packages.isEmpty ||
-      pipeline.hasStoreError ||
-      dependencies.isUsed ||
-      rollback.isUsed ||
-      this.parts.network.isUsed ||
-      this.parts.stuckPods.isUsed;
-    if (isUsed || records.pins.size > 0 || versions.isDue || this.#options.mode !== "daemon") this.#changed.notify();
+    const isUsed = !cycle.isAtRest || health.isUsed || !packages.isEmpty || this.#options.mode !== "daemon";
+    if (isUsed) this.#changed.notify();
+  }
+
+  #wake(): void {
+    this.changed();
+    if (this.#isRunning) this.#changed.notify();
+    else if (this.#options.mode === "daemon" && this.#term?.signal.aborted !== false) this.#decideSoon();
+  }
+
+  /** Outside {@link run}, nothing else passes a change on to the engine. */
+  #decideSoon(): void {
+    this.decide().catch((error: unknown) => {
+      const retry = (): void => void (this.#signal.aborted || this.#wake());
+      if (!isAborted(error) && this.#options.mode === "daemon") this.#ports.clock.after(this.#onFailure(error), retry);
+    });
   }
 
   /**
@@ -242,22 +301,16 @@ export class AddonLoop {
    * that a status is up to date once it has not changed for two seconds.
    */
   #reportNewInput(): void {
-    const { versions, records } = this.parts;
-    const { filesSequence, packages = [] } = versions.enforced?.directory ?? {};
-    const input = JSON.stringify([
-      filesSequence,
-      packages.map((each) => each.input),
-      records.control.packages && [...records.control.packages],
-      [...records.pins.values()].map(({ pin }) => pin.at),
-    ]);
-    if (input !== this.#input) this.#writer?.changed(true);
+    const { state, source, control } = this.parts.cycle;
+    const input = [state.generation, state.revision, source?.filesSequence, control];
+    if (!haveSameItems(input, this.#input)) this.#writer?.changed(true);
     this.#input = input;
   }
 
   /** Appends to the journal, but only during a leadership term. */
   note(entry: Entry): void {
     if (this.#term?.signal.aborted !== false) return;
-    const artifact = activeArtifact(this.parts.versions.enforced);
+    const artifact = activeArtifact(this.parts.cycle);
     this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
   }
 
@@ -276,43 +329,30 @@ export class AddonLoop {
     });
   }
 
-  /**
-   * One iteration of the loop: chooses the active versions, and starts each package's next step. Resolves to the delay in
-   * milliseconds after which it must run again even if nothing changes.
-   */
-  async #step(term: Term): Promise<number | undefined> {
-    const { versions, records, dependencies, rollback, stuckPods, network, failedRollbacks } = this.parts;
-    const packagesMs = this.#startSteps(term, this.#options.isBound !== true);
-    await versions.declare();
-    await this.#storeVersions(term);
-    await network.update(term);
-    await dependencies.update();
-    if (this.#options.prune.isPartial !== true) {
-      await stuckPods.update(term);
-      await rollback.update(term);
-      await failedRollbacks.update(term);
+  /** One iteration. Resolves to the delay in milliseconds after which it must run again even if nothing changes. */
+  async #step(term: Term): Promise<number> {
+    const [{ pipeline, keeper }, { clock, changeLog }] = [this.parts, this.#ports];
+    if ((pipeline.hasStoreError || !keeper.isLoaded) && clock.monotonic() >= this.#retriesAt) {
+      this.#retriesAt = clock.monotonic() + STORE_RETRY_MS;
+      await (keeper.isLoaded ? pipeline.retryOverrides(term.signal) : this.reload());
     }
-    this.#ports.changeLog.clear("step");
-    const awaitsFiles =
-      (records.pins.size > 0 || this.parts.packages.removed.length > 0) &&
-      this.parts.evidence.settlesAt() + AGAIN_MS > this.#ports.clock.monotonic();
-    return [dependencies, rollback, stuckPods, network, failedRollbacks].some(({ isDue }) => isDue) || awaitsFiles
-      ? Math.min(AGAIN_MS, packagesMs ?? AGAIN_MS)
-      : packagesMs;
+    await this.#storeSettings(term);
+    const againMs = await this.#steps.run(term);
+    changeLog.clear("step");
+    if (keeper.readError === undefined) changeLog.clear("state");
+    else changeLog.report({ key: "state", level: "error", message: "{error}", fields: { error: keeper.readError } });
+    return Math.min(againMs, keeper.isLoaded ? Infinity : STORE_RETRY_MS);
   }
 
-  async #store(): Promise<void> {
-    const term = this.#term;
-    if (term === undefined || term.signal.aborted || this.#options.prune.isPartial === true) return;
-    await this.parts.pipeline.storeEnvironment(term.signal);
-    if (this.parts.versions.isFollowing("")) await this.parts.pipeline.storeOverrides(term.signal);
-    await this.#storeVersions(term);
-  }
-
-  /** Stores the active versions with a timeout, so that a hanging webhook cannot block the rollback that removes it. */
-  async #storeVersions({ client, signal }: Term): Promise<void> {
-    if (this.parts.versions.isDue && this.#options.prune.isPartial !== true)
-      await this.parts.versions.store({ client, signal: withTimeout(signal, STORE_WITHIN_MS) });
+  /** Stores the environment and the overrides of new files, unless this leader lags. */
+  async #storeSettings({ signal }: Term): Promise<void> {
+    const { pipeline, cycle } = this.parts;
+    const { source, isLoaded, nodesAhead } = cycle;
+    if (this.#options.prune.isPartial === true || source === this.#settingsOf) return;
+    await pipeline.storeEnvironment(signal);
+    if (!isLoaded || nodesAhead.length > 0) return;
+    this.#settingsOf = source;
+    await pipeline.storeOverrides(signal);
   }
 
   #onFailure(error: unknown): number {
@@ -327,9 +367,8 @@ export class AddonLoop {
     const listener = this.#options.listener.engine;
     return {
       onChange: (change: Change) => {
-        this.note(changeEntry(change, this.parts.revisions?.newest));
+        this.note(changeEntry(change, newestRevision(this.parts.cycle)));
         this.#memory.note(change);
-        this.parts.versions.running.onChange(change);
         listener.onChange(change);
       },
       onStatus: () => this.changed(),
@@ -362,9 +401,8 @@ export class AddonLoop {
     };
     const report = (options?: Pick<StatusInput, "isUrgentOnly">): StatusReport => this.status(options);
     const onReport = (each: StatusReport): void => listener.onReport?.(each);
-    const onStored = ({ healthy }: SavedState): void => this.parts.rollback.onStored(healthy);
     return new StatusWriter(
-      { clock, names, intervalMs, report, state: () => this.parts.state, onReport, onStored, onError },
+      { clock, names, intervalMs, report, state: () => this.parts.saved, onReport, onError },
       stored,
     );
   }

@@ -1,12 +1,8 @@
-import * as v from "valibot";
 import type { Clock } from "../../async/index.ts";
-import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
-import type { RevisionSummary } from "../../history/index.ts";
+import { isKeelsonError, messageOf } from "../../errors/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import { Burst, type Term } from "../../runtime/index.ts";
 import type { AddonLoop } from "./loop.ts";
-import { NOT_ROLLED_BACK, writeActiveRevisions } from "./state/active-revisions.ts";
-import { type Control, parseControl, subjectOf } from "./state/control.ts";
 import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "./state/own-config-map.ts";
 import type { SetClaim } from "./state/set-claim.ts";
@@ -15,20 +11,11 @@ import type { SetClaim } from "./state/set-claim.ts";
 const TOGETHER_MS = 500;
 const RETRY = { baseMs: 1_000, maxMs: 2_000 } as const;
 
-/**
- * The revision number that a pin has while its deleted revision is being recreated. No real revision has this number. If
- * another instance becomes leader meanwhile, it cannot load the revision, and so writes nothing to the pinned add-ons.
- */
-const NO_REVISION = 0;
-
-/** The state that was deleted from the cluster and still has to be restored. */
+/** What was deleted from the cluster and still has to be restored. */
 interface Loss {
-  readonly newest: RevisionSummary | undefined;
   isStatusLost: boolean;
   /** The entries of the deleted control ConfigMap that are not stored again yet. */
   control?: OwnConfigMap | undefined;
-  /** True while the stored pins refer to {@link NO_REVISION}, and still need a real revision number. */
-  awaitsRevision?: boolean;
 }
 
 /** Stores the leader's state again if it is deleted from the cluster, for example with the whole namespace. */
@@ -37,7 +24,7 @@ export class LostState {
   readonly #clock: Clock;
   readonly #changeLog: ChangeLog;
   readonly #burst: Burst;
-  #leading: { readonly term: Term; readonly claim: SetClaim; isWatching: boolean } | undefined;
+  #leading: { readonly term: Term; readonly claim: SetClaim } | undefined;
   #loss: Loss | undefined;
 
   constructor(loop: AddonLoop, { clock, changeLog }: { readonly clock: Clock; readonly changeLog: ChangeLog }) {
@@ -55,18 +42,18 @@ export class LostState {
 
   /** Called when a leadership term begins. */
   begin(term: Term, claim: SetClaim): void {
-    this.#leading = { term, claim, isWatching: false };
+    this.#leading = { term, claim };
     this.#loss = undefined;
     this.#burst.begin(term);
-    this.watchRenders();
+    const { store } = this.#loop.parts;
+    store.watchDeletions(this.#clock, () => this.onDeleted("secret"), term.signal).catch(() => {});
   }
 
   /** Called before a graceful stop. Only this process still has the deleted state, so it tries once more to store it. */
   async end(term: Term): Promise<void> {
-    // The final writes have little time, and Secrets alone are deleted whenever a revision expires.
-    if (this.#loss?.isStatusLost !== true) return;
+    if (this.#loss === undefined) return;
     await this.#burst.drain();
-    await this.#restore(term, "term ends").catch((error: unknown) => {
+    await this.#restore(term).catch((error: unknown) => {
       const message =
         "the deleted state in {namespace} is not stored again, so pins, pauses and renders may be lost: {error}";
       const fields = { namespace: SYSTEM_NAMESPACE, error: messageOf(error) };
@@ -74,17 +61,9 @@ export class LostState {
     });
   }
 
-  /** Starts to watch for deletions of the set's Secrets. Does nothing until the set has packages. */
-  watchRenders(): void {
-    const [leading, { packages, renders }] = [this.#leading, this.#loop.parts];
-    if (leading === undefined || leading.isWatching || packages.isEmpty) return;
-    leading.isWatching = true;
-    renders.watchDeletions(this.#clock, () => this.onDeleted("secret"), leading.term.signal).catch(() => {});
-  }
-
   /** Called when the status ConfigMap or one of the set's Secrets was deleted. */
   onDeleted(what: "status" | "secret"): void {
-    this.#loss ??= { newest: this.#loop.parts.revisions?.newestSummary, isStatusLost: false };
+    this.#loss ??= { isStatusLost: false };
     this.#loss.isStatusLost ||= what === "status";
     this.#burst.changed();
   }
@@ -127,88 +106,24 @@ export class LostState {
     };
   }
 
-  async #restore(term: Term, last?: "term ends"): Promise<undefined> {
-    const [loss, { packages, pipeline, versions }] = [this.#loss, this.#loop.parts];
+  async #restore(term: Term): Promise<undefined> {
+    const [loss, { pipeline, cycle, nodes, names }] = [this.#loss, this.#loop.parts];
     if (loss === undefined) return;
     if (loss.isStatusLost) await this.#leading?.claim.renew(term.signal);
-    await packages.storeAgain(term, loss.isStatusLost);
-    if (loss.isStatusLost) {
-      if (versions.isFollowing("")) await pipeline.storeOverrides(term.signal, true);
-      await this.#loop.parts.nodes?.storeAgain(term.signal);
-      this.#loop.rewrite(term);
-      const renumbered = await this.#renumbered(loss, term, last);
-      if (renumbered !== NO_REVISION || loss.awaitsRevision !== true || loss.control !== undefined) {
-        const reload = await this.#restoreControl(term, loss, renumbered);
-        // A daemon that stops applies nothing more, and its reads are already aborted.
-        if (last === undefined) await reload();
-      }
-      if (renumbered === NO_REVISION) {
-        Object.assign(loss, { control: undefined, awaitsRevision: true });
-        throw new KeelsonError("Timeout", "the active versions are not stored as a revision yet");
-      }
+    // The pins come first. Without them, the next leader would undo the rollbacks in the state.
+    if (loss.control !== undefined) {
+      const write = { data: loss.control.data, manager: `${names.manager}-status`, signal: term.signal };
+      await writeOwn(term.client, names.controlConfigMap, write);
+      loss.control = undefined;
     }
-    this.#loss = undefined;
+    await this.#loop.repair(term.signal);
+    if (loss.isStatusLost) {
+      if (cycle.nodesAhead.length === 0) await pipeline.storeOverrides(term.signal, true);
+      await nodes?.storeAgain(term.signal);
+      this.#loop.rewrite(term);
+    }
+    if (loss.control === undefined) this.#loss = undefined;
   }
-
-  /**
-   * If the revision history was deleted from the cluster, stores the active versions as a new revision and returns its
-   * number. Numbering starts over.
-   */
-  async #renumbered({ newest }: Loss, { signal }: Term, last?: "term ends"): Promise<number | undefined> {
-    const { store, revisions, engine, healthy, rollback, records, unrecorded } = this.#loop.parts;
-    // Revisions may have existed even if `newest` is undefined. This leader may not have stored one yet, for example because
-    // a render is slow.
-    const hadRevisions = (newest ?? unrecorded.addons) !== undefined || healthy.size + records.revisions.length > 0;
-    if (!hadRevisions || revisions === undefined) return undefined;
-    const isKnown = ({ revision, time }: RevisionSummary): boolean =>
-      newest === undefined || (revision === newest.revision && time === newest.time);
-    if ((await store.list(signal)).some(isKnown)) return undefined;
-    const before = [...healthy];
-    healthy.clear();
-    await revisions.storeAgain(signal, last);
-    const revision = revisions.revisionOf(engine.desired);
-    if (revision === undefined) return NO_REVISION;
-    // If an add-on still runs its last healthy version, the new revision contains that version. Record the new revision as
-    // the add-on's healthy one.
-    for (const [addon, known] of before)
-      if (known.version === rollback.facts.versionOf(addon))
-        healthy.set(addon, { ...known, revision, storedAs: undefined, previous: undefined });
-    return revision;
-  }
-
-  /** Stores the active revisions, pins and pauses. Returns a function that makes this daemon use what was stored. */
-  async #restoreControl(term: Term, loss: Loss, renumbered: number | undefined): Promise<() => Promise<void>> {
-    const { records, names, versions } = this.#loop.parts;
-    const stored = records.activeRevisions.map(
-      ([addon, revision, isAutomatic]) =>
-        [addon, revision === NOT_ROLLED_BACK ? revision : (renumbered ?? revision), isAutomatic] as const,
-    );
-    if (stored.length > 0) await writeActiveRevisions(term, names, stored);
-    // If no new revision is stored yet, do not reload the active versions. Their objects exist only in memory, and are
-    // needed to create that revision.
-    // Otherwise let the loop store the active revisions once more, because one of its writes may have restored the old numbers.
-    const reload = (control: Control): Promise<void> =>
-      renumbered === NO_REVISION ? versions.onControl(control) : versions.onControl(control, [], stored);
-    // If the control ConfigMap was already restored, read it again, because users may have changed its entries since.
-    const control =
-      loss.control ??
-      (loss.awaitsRevision ? await readOwn(term.client, names.controlConfigMap, term.signal) : undefined);
-    if (control === undefined) return () => reload(records.control);
-    const entries = Object.entries(control.data).map(([key, text]) => {
-      const pin = renumbered !== undefined && subjectOf(key, text).kind === "pin" ? parsedPin(text) : undefined;
-      const isStale = pin !== undefined && (loss.control !== undefined || pin.revision === NO_REVISION);
-      return [key, isStale ? JSON.stringify({ ...pin, revision: renumbered }) : text];
-    });
-    const write = { data: Object.fromEntries(entries), manager: `${names.manager}-status`, signal: term.signal };
-    const written = parseControl(await writeOwn(term.client, names.controlConfigMap, write));
-    return () => reload(written);
-  }
-}
-
-/** Parses a pin entry; undefined if it names no revision. Unlike `parseControl`, accepts {@link NO_REVISION}. */
-function parsedPin(text: string): { readonly revision: number } | undefined {
-  const parsed = v.safeParse(v.pipe(v.string(), v.parseJson(), v.looseObject({ revision: v.number() })), text);
-  return parsed.success ? parsed.output : undefined;
 }
 
 /**

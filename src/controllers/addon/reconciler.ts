@@ -19,6 +19,7 @@ import {
 import type { Source } from "../../source/index.ts";
 import { addonDetails, digestOfSource } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
+import { followState } from "./follow-state.ts";
 import { holdBackEntry } from "./journal-entries.ts";
 import { AddonLoop, type LoopListener } from "./loop.ts";
 import { errorsOf } from "./loop-status.ts";
@@ -35,10 +36,10 @@ import { TermClients } from "./state/term-clients.ts";
 import { healthComponents } from "./status/health.ts";
 import { controllerMetrics } from "./status/metric-values.ts";
 import { AddonReporter } from "./status/reporter.ts";
-
+import { newestRevision } from "./status/source-state.ts";
 import type { LeaderReport } from "./status/status-reports.ts";
-
 import type { AddonObserver, AddonView } from "./status/view.ts";
+import { FenceKeeper } from "./stored/fence.ts";
 
 /** The controller's dependencies. */
 export interface AddonPorts {
@@ -159,11 +160,15 @@ export class AddonController {
     const { loop, lost } = this.#running;
     const { client, clock, log, source } = this.#ports;
     const names = this.#names;
+    const fence = new FenceKeeper({ client: this.#clients.forNodeNote, names, changeLog: this.#changeLog });
+    followState(loop, { client, clock, isLeading: () => this.#claim !== undefined }, signal);
+    loop.parts.nodes?.watch(() => loop.onNodes(), signal).catch(() => {});
     let isKept = Promise.resolve(false);
     const onControl = async (own: OwnConfigMap | undefined): Promise<void> => {
       const before = this.#control;
       this.#control = own;
       this.#sync?.onControl(own);
+      void fence.keep(own, signal).catch(unlessAborted);
       if (own === undefined && before !== undefined) isKept = lost.keepsControl(before);
       // A new ConfigMap waits for this answer too, because it may lack entries of the deleted one.
       if ((await isKept) && own === undefined) return;
@@ -176,8 +181,7 @@ export class AddonController {
       { onControl: (own) => void onControl(own).catch(unlessAborted), onUnavailable },
       signal,
     ).catch(() => {});
-    const onSnapshot = (snapshot: ManifestSnapshot): void =>
-      void loop.parts.pipeline.take(snapshot, signal).then(() => lost.watchRenders(), unlessAborted);
+    const onSnapshot = (snapshot: ManifestSnapshot): void => loop.onSnapshot(snapshot);
     await source.watch({ onSnapshot, onWarning: (message) => log.warn(message) }, signal);
   }
 
@@ -207,12 +211,12 @@ export class AddonController {
   view(): AddonView | undefined {
     const loop = this.#running?.loop;
     if (loop === undefined) return undefined;
-    const { engine, revisions, names } = loop.parts;
+    const { engine, cycle, names } = loop.parts;
     return {
       names,
       engine,
       leader: this.#ports.elector.state,
-      revision: revisions?.newest,
+      revision: newestRevision(cycle),
       status: () => loop.status({ isComplete: true }),
       sourceDigest: (addon) => digestOfSource(loop.parts, addon),
       details: (addon) => addonDetails(loop.parts, addon),
@@ -278,7 +282,7 @@ export class AddonController {
     const claim = this.#claim;
     if (claim === undefined) return;
     if (this.#isPrepared) await this.#running?.lost.end(term);
-    // If the term ended before the files were compared with the cluster, a revision could store outdated ones as the newest.
+    // If the term ended before the files were compared with the cluster, there is nothing to store.
     await Promise.all([this.#isPrepared && this.#running?.loop.end(term), claim.release(term.signal)]);
     this.#claim = undefined;
   }
@@ -312,26 +316,18 @@ export class AddonController {
    * since this process started.
    */
   async #prepare(loop: AddonLoop, term: ManagedTerm): Promise<void> {
-    const { engine, rollback, evidence, lag, versions, dependencies, confirmations, read } = loop.parts;
+    const { engine, health, confirmations, cycle } = loop.parts;
     const signal = term.stopping;
     await this.#applyAdmissionControls({ client: term.client, signal });
+    if (this.#options.isRemote === true || cycle.source === undefined) await loop.parts.scanNow(signal);
     const stored = await this.#read(this.#names.statusConfigMap, signal);
-    const state = savedStateOf(stored?.data);
-    rollback.restore(state?.healthy);
-    confirmations.spent = state?.spentConfirmation ?? confirmations.spent;
-    loop.parts.stuckPods.restore(state?.statefulSets);
-    loop.parts.network.restore(state?.hostNetwork);
+    const saved = savedStateOf(stored?.data);
+    health.restore(saved);
+    confirmations.spent = saved?.spentConfirmation ?? confirmations.spent;
     await this.#restore(loop, stored, signal);
-    if (state?.source !== undefined) evidence.remember(state.source);
-    if (this.#options.isRemote === true) await evidence.scanNow(signal);
-    await lag.check();
-    await versions.declare();
-    // Restore the removed objects only now that the engine has the last leader's versions. As a follower, this process may
-    // have had outdated renders or files, with an object that the last leader has since removed. In the reverse order, that
-    // removal would count as a new change. The errors and rejected objects of its own change would stop blocking its prune.
-    if (state !== undefined) engine.remember(state);
-    await read("the objects that have dependencies", () => dependencies.lead(state?.dependencies));
+    if (saved !== undefined) engine.remember(saved);
     await loop.begin(term);
+    await loop.finishConversion(this.#control, term);
   }
 
   /**

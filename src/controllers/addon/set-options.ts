@@ -9,6 +9,7 @@ import type { Term } from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
 import type { AddonSnapshot } from "./candidates/pipeline.ts";
 import type { Entry } from "./journal-entries.ts";
+import type { FormerState } from "./state/former-home.ts";
 import type { SavedState } from "./state/saved-state.ts";
 
 /** The settings for managing one set of add-ons. */
@@ -21,9 +22,10 @@ export interface SetOptions {
   readonly set: string;
   /** `--environment`. Default: the environment that is stored in the cluster. */
   readonly environment?: readonly string[] | undefined;
-  /** The node whose local directory is the source; omitted for a ConfigMap or a checkout. */
+  /** The host or Pod whose directory is the source. Omitted without leader election. */
   readonly node?: string | undefined;
-  /** See `NodeSetsPorts.access`. Default: `join`, or `read` for a plan. */
+  readonly isPod?: boolean | undefined;
+  /** See `NodeEntriesPorts.access`. Default: `join`, or `read` for a plan. */
   readonly nodeAccess?: "join" | "update" | "read";
   /**
    * True if all nodes pull the same remote source. Keelson then does not check whether another node has newer files. A
@@ -79,19 +81,20 @@ export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
 /** The callbacks and state that the reconcile loop passes to its components. */
 export interface PartsContext {
   readonly mode: LoopMode;
+  /** True if the loop executes a saved plan. Only the renders in that plan are allowed then. */
+  readonly isBound: boolean;
   readonly state: SavedState | undefined;
+  readonly former: FormerState | undefined;
   readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
   /** Appends an entry to the audit journal during a leadership term. */
   readonly note: (entry: Entry) => void;
   /** The current leadership term; undefined unless this process is the leader. */
   readonly term: () => Term | undefined;
-  /** Stores the state that must be saved before new objects are applied. Must not reject. */
-  readonly store: () => Promise<void>;
   readonly onDirectory: (directory: AddonSnapshot) => void;
-  readonly onDeclared: () => void;
-  readonly onDeclareError: (error: unknown) => void;
   readonly onRollback: (addon: string, cause: string) => void;
-  /** Called when anything in the status may have changed. */
-  readonly onChange: () => void;
+  /** Called when a change of the state waits to be stored. */
+  readonly onEdit: () => void;
+  /** Called when an input of the decisions has changed. `isUrgent` asks for the status to be written soon. */
+  readonly onChange: (isUrgent?: boolean) => void;
   readonly signal: AbortSignal;
 }

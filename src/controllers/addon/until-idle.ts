@@ -4,8 +4,8 @@ import { type Clock, formatDuration } from "../../async/index.ts";
 import type { DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import { readLostNodes, unreadyAddons } from "./health/unready-addons.ts";
-import { readsCluster } from "./install/package-steps.ts";
+import { isChanging } from "./core/index.ts";
+import type { AddonLoop } from "./loop.ts";
 import type { SetParts } from "./parts.ts";
 
 /** Options of {@link untilIdle}. */
@@ -31,17 +31,12 @@ const BRIEF_MS = 30_000;
 const PASS_EVERY_MS = 500;
 
 /** Builds the `isDone` callback for `AddonLoop.run`. Every time limit is measured from the last progress. */
-export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): () => Promise<boolean> {
-  const { engine, packages, confirmations } = parts;
+export function untilIdle(loop: AddonLoop, term: Term, options: IdleOptions): () => Promise<boolean> {
+  const { parts } = loop;
+  const { engine, packages, confirmations, cycle } = parts;
   const { clock } = options;
   const progressNow = (): string =>
-    [
-      options.applied(),
-      packages.endedSteps,
-      parts.pipeline.current?.snapshot.sequence,
-      parts.records.pins.size,
-      engine.desired.delayed?.size,
-    ].join();
+    [options.applied(), packages.endedSteps, cycle.state.generation, cycle.state.revision, cycle.state.settled].join();
   let [progress, progressAt, passAt, hasReadApis] = [progressNow(), clock.monotonic(), clock.monotonic(), false];
   let hasWaited = false;
   const isDone = async (): Promise<boolean> => {
@@ -53,9 +48,11 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
     // Process the user's confirmation after the pass. For some changes and deletions, the engine finds out that they need a
     // confirmation only when it tries to apply them.
     confirmations.follow();
-    await parts.pipeline.update();
+    const before = cycle.state;
+    await loop.decide().catch(() => {});
+    loop.startTasks(term);
     await engine.whenIdle();
-    if (progress !== progressNow()) {
+    if (progress !== progressNow() || cycle.state !== before) {
       [progress, progressAt, passAt] = [progressNow(), clock.monotonic(), Number.NEGATIVE_INFINITY];
       return false;
     }
@@ -68,43 +65,43 @@ export function untilIdle(parts: SetParts, term: Term, options: IdleOptions): ()
       passAt = Number.NEGATIVE_INFINITY;
       return isDone();
     }
-    if (hasReadApis || !options.followsApis || !packages.states.some(readsCluster)) return true;
+    if (hasReadApis || !options.followsApis || !packages.readsCluster) return true;
     hasReadApis = true;
     // Refresh discovery, because this pass may have applied CRDs. Otherwise, charts that check for the new kinds would not
     // be rendered again until the next `apply`.
     if (options.applied() > 0) term.client.discovery.invalidate();
-    await packages.capabilities.read(term);
-    await packages.capabilities.poll(term);
-    return !packages.steps.some(({ kind }) => kind === "rerender");
+    await packages.readApis(term);
+    cycle.invalidate();
+    loop.startTasks(term);
+    return !packages.isBusy;
   };
   return isDone;
 }
 
 async function isWaiting(parts: SetParts, options: IdleOptions, waitedMs: number): Promise<boolean> {
-  if (waitedMs < BRIEF_MS && (parts.versions.isDue || isAboutToChange(parts, options.clock, waitedMs))) return true;
-  if (options.awaitsReadiness) await readLostNodes(parts);
+  if (waitedMs < BRIEF_MS && isAboutToChange(parts, options.clock, waitedMs)) return true;
+  if (options.awaitsReadiness) await parts.health.readLostNodes();
   return waitedMs < options.limitMs && isWorthWaiting(parts, options);
 }
 
-function isAboutToChange({ engine, rollback, packages, evidence }: SetParts, clock: Clock, waitedMs: number): boolean {
-  // The command already waited for `--prune-settle` at its start. If a later render removes more objects, the same delay
-  // applies again before they are pruned.
-  const settlesAt = Math.min(evidence.settlesAt(), clock.monotonic() + SETTLES_WITHIN_MS - waitedMs);
+function isAboutToChange({ engine, health, packages, cycle }: SetParts, clock: Clock, waitedMs: number): boolean {
+  const settlesAt = Math.min(cycle.settlesAt, clock.monotonic() + SETTLES_WITHIN_MS - waitedMs);
   const soon = Math.max(clock.monotonic(), settlesAt) + 2 * PASS_EVERY_MS;
+  const awaitsFiles = isChanging(cycle.situation) && settlesAt > clock.monotonic() && health.dependencies.length > 0;
   return (
+    awaitsFiles ||
     engine.hasQuickRetries() ||
     awaitsOwnCrd(engine.desired) ||
-    rollback.isStabilizing ||
-    packages.steps.some(({ kind }) => kind !== "hook") ||
+    health.isStabilizing ||
+    packages.isRendering ||
     engine.plan().waiting.some(({ reason, untilMs }) => reason === undefined && untilMs < soon)
   );
 }
 
-function isWorthWaiting(parts: SetParts, { changeLog, limitMs, awaitsReadiness }: IdleOptions): boolean {
-  const { packages, dependencies, rollback } = parts;
-  if (packages.steps.length > 0) return true;
-  if (dependencies.isWorthWaiting) {
-    for (const { addon, after } of dependencies.reports) {
+function isWorthWaiting({ packages, health }: SetParts, { changeLog, limitMs, awaitsReadiness }: IdleOptions): boolean {
+  if (packages.isBusy) return true;
+  if (health.isWorthWaiting) {
+    for (const { addon, after } of health.dependencies) {
       const fields = { addon, after: after.join(", "), limit: formatDuration(limitMs) };
       const message = "Add-on {addon} waits up to {limit} for {after} to become ready";
       changeLog.report({ key: `${addon} ${fields.after}`, level: "warn", message, fields });
@@ -112,8 +109,8 @@ function isWorthWaiting(parts: SetParts, { changeLog, limitMs, awaitsReadiness }
     return true;
   }
   if (!awaitsReadiness) return false;
-  if (rollback.reports.some(({ suspended }) => suspended === undefined)) return true;
-  return unreadyAddons(parts).some(({ isTemporary }) => isTemporary);
+  if (health.upgrades.some(({ suspended }) => suspended === undefined)) return true;
+  return health.unreadyAddons().some(({ isTemporary }) => isTemporary);
 }
 
 /** Whether a desired object is waiting for a CRD that is also among the desired objects. */

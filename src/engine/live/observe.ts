@@ -27,6 +27,7 @@ import {
   refOf,
   type SecretMask,
   trackingReliable,
+  UNSAVED_ANNOTATION,
 } from "../../object/index.ts";
 import { podCounts, readinessOf, rolloutProgress } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
@@ -215,6 +216,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     hasFailed: hasEnded(object, "Failed"),
     hasSucceeded: hasEnded(object, "Complete"),
     addresses: serviceAddresses(ref, object),
+    ...(UNSAVED_ANNOTATION in annotations && { unsaved: detach(annotations[UNSAVED_ANNOTATION] ?? "") }),
     hasLastApplied: annotations[LAST_APPLIED_ANNOTATION] !== undefined,
     isTrackingReliable: trackingReliable(object, context.servedVersions),
     keeper: keeperOf(object, identity, classLabels),

@@ -77,6 +77,8 @@ export interface LiveRecord {
   readonly addresses?: readonly string[] | undefined;
   /** The object has kubectl's last-applied annotation. */
   readonly hasLastApplied: boolean;
+  /** The value of `keelson.dev/unsaved`. */
+  readonly unsaved?: string;
   /** False if a managedFields entry names an API version that is no longer served, which breaks field tracking. */
   readonly isTrackingReliable: boolean;
   /** Another field manager that uses server-side apply on the object. If there are several, a Keelson set is preferred. */

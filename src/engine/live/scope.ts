@@ -1,6 +1,6 @@
 import type { ApiResource, Discovery } from "../../kube/index.ts";
 import { type GroupKind, type GroupVersionKind, groupKindKey } from "../../object/index.ts";
-import { type DesiredSet, isLagging } from "../desired.ts";
+import type { DesiredSet } from "../desired.ts";
 
 /** One kind to watch or list. */
 export interface ScopedKind {
@@ -39,7 +39,10 @@ export async function computeScope(desired: DesiredSet, prune: PruneScope, disco
   const kinds = new Map<string, ScopedKind>();
   const unwatched = new Set((prune.unwatched ?? []).map(groupKindKey));
   const seen = new Set<string>();
-  for (const resource of new Set([...desired.objects.values()].map(({ resource }) => resource))) {
+  for (const resource of new Set([
+    ...[...desired.objects.values()].map(({ resource }) => resource),
+    ...(desired.expected ?? []),
+  ])) {
     if (resource === undefined || unwatched.has(groupKindKey(resource)) || !canWatch(resource)) continue;
     kinds.set(`${groupKindKey(resource)}@${resource.version}`, { resource, metadataOnly: false });
     seen.add(groupKindKey(resource));
@@ -60,9 +63,7 @@ export async function computeScope(desired: DesiredSet, prune: PruneScope, disco
     const gk = groupKindKey(resource);
     if (seen.has(gk) || unwatched.has(gk) || !canWatch(resource)) return;
     seen.add(gk);
-    // A leader with outdated files must see the status of the Jobs that the previous leader has started.
-    const isFull = prune.isWarm === true || (gk === "Job.batch" && isLagging(desired));
-    kinds.set(`${gk}@${resource.version}`, { resource, metadataOnly: !isFull });
+    kinds.set(`${gk}@${resource.version}`, { resource, metadataOnly: prune.isWarm !== true });
   }
 }
 

@@ -4,13 +4,12 @@ import { linkedController } from "../../async/index.ts";
 import {
   type AddonStatus,
   applyAdmissionControls,
-  endPreview,
+  FenceKeeper,
   formerGuard,
   importFormer,
   namesOf,
   type ProblemReport,
   parseControl,
-  renderNow,
   SetClaim,
   untilIdle,
   watchControl,
@@ -30,6 +29,7 @@ import {
   type PassOptions,
   type PassPorts,
   readInputs,
+  untilSettled,
 } from "./open-loop.ts";
 import { reportPlan } from "./plan-pass.ts";
 import { requireElection } from "./require-election.ts";
@@ -53,6 +53,8 @@ export interface ApplyPassOptions extends PassOptions {
  */
 export const DEFAULT_WAIT_MS: number = 5 * 60_000;
 const PROGRESS_EVERY_MS = 250;
+const RENDER_WITHIN_MS = 4_000;
+const RENDER_POLL_MS = 10;
 const RELEASE_WITHIN_MS = 2_000;
 
 /**
@@ -170,12 +172,11 @@ async function applyControls(
 }
 
 /** Returns a predicate on object keys: has the object's add-on been rolled back automatically since this call? */
-function rolledBackFromNow({ engine, records }: OpenLoop["parts"]): (key: string) => boolean {
-  const before = records.pins;
+function rolledBackFromNow({ engine, keeper }: OpenLoop["parts"]): (key: string) => boolean {
+  const { revision } = keeper.stored;
   return (key) => {
-    const addon = engine.addonOf(key) ?? "";
-    const pin = records.pins.get(addon)?.pin;
-    return pin?.rejected !== undefined && pin.at !== before.get(addon)?.pin.at;
+    const active = keeper.stored.addons.get(engine.addonOf(key) ?? "")?.history.at(-1);
+    return active?.automatic !== undefined && active.revision > revision;
   };
 }
 
@@ -198,11 +199,13 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     if (!options.isForced) await formerGuard(importing).challenge(signal);
     await importFormer(importing, opened.former, signal);
   }
-  if (options.prune.isPartial !== true) await parts.pipeline.storeEnvironment(signal);
-  await (isBound ? endPreview(parts, opened.stored, term) : renderNow(parts, clock, term));
+  parts.keeper.isPreview = false;
+  await new FenceKeeper({ client, names: parts.names, changeLog }).keep(opened.control, signal);
+  await loop.begin(term);
+  await loop.finishConversion(opened.control, term);
+  await renderNow(opened, execution);
   await watchIfWaiting(opened, execution);
   const planned = parts.engine.plan();
-  await loop.begin(term);
   parts.engine.lead(signal);
   const idle = {
     clock,
@@ -211,15 +214,35 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     awaitsReadiness: waitMs !== undefined,
     followsApis: !isBound,
   };
-  const isIdle = untilIdle(parts, term, { ...idle, applied: () => countApplied(changes) });
+  const isIdle = untilIdle(loop, term, { ...idle, applied: () => countApplied(changes) });
   const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), PROGRESS_EVERY_MS);
   await loop.run(term, signal, isIdle).finally(async () => {
     clearInterval(progress);
     // After Ctrl-C, store how far the run got. Otherwise `wait` and `rollback` would rely on an outdated status.
-    if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) }, true);
+    if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) });
   });
   await finish(opened, options, term);
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
+}
+
+/** Runs the renders that are due, so that the run does not apply the old versions first and then replace them. */
+async function renderNow({ loop, parts }: OpenLoop, { ports: { client, clock }, signal }: Execution): Promise<void> {
+  const { packages, engine, confirmations } = parts;
+  const decide = (): Promise<void> => loop.decide().catch(() => {});
+  loop.startTasks({ client, signal });
+  const hasRenders = packages.isRendering;
+  // A render that hangs must not hold up the other add-ons.
+  for (
+    let ended = packages.endedSteps, since = clock.monotonic();
+    packages.isRendering && clock.monotonic() < since + RENDER_WITHIN_MS;
+  ) {
+    await clock.sleep(RENDER_POLL_MS, signal);
+    if (packages.endedSteps !== ended) [ended, since] = [packages.endedSteps, clock.monotonic()];
+  }
+  await decide();
+  await (hasRenders ? engine.sync(signal) : engine.checkRemovals(signal));
+  await untilSettled(parts, () => decide().then(() => engine.checkRemovals(signal)), { clock, signal });
+  confirmations.follow();
 }
 
 /**
@@ -227,8 +250,9 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
  * the objects, which is faster than watching them.
  */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
-  const { engine, packages, dependencies, rollback, versions, names } = parts;
-  const mayWait = packages.steps.length > 0 || dependencies.isUsed || rollback.isUsed || versions.isDue;
+  const { engine, packages, health, cycle, names } = parts;
+  const hasHooks = [...cycle.state.addons.keys()].some((name) => cycle.choiceOf(name)?.reason.kind === "hooks");
+  const mayWait = packages.isBusy || hasHooks || health.isUsed;
   if (options.waitMs === undefined && !mayWait) return;
   const onControl: Parameters<typeof watchControl>[1]["onControl"] = (own) =>
     void loop.onControl(parseControl(own)).catch((error: unknown) => {
@@ -243,7 +267,6 @@ async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signa
 }
 
 async function finish({ loop, parts }: OpenLoop, { prune }: PassOptions, term: Term): Promise<void> {
-  await parts.packages.collect(term);
   if (prune.isPartial !== true) await parts.applySet?.settled();
   await loop.end(term);
 }

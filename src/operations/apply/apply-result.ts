@@ -1,18 +1,20 @@
 // Builds the report of `keelson apply` once its loop is idle. Everything that was not applied because of an error is
 // reported as a problem.
 import {
+  automaticPinOf,
   errorsOf,
   heldChangesOf,
   heldReport,
+  lagOf,
   mistypedAddons,
   type ProblemReport,
   pinsOf,
   problemReports,
   type SetParts,
-  unreadyAddons,
+  stagesOf,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
-import { type EngineStatus, isHeld, LASTING, type Plan } from "../../engine/index.ts";
+import { type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../../source/index.ts";
@@ -31,17 +33,17 @@ export function reportApply(
     log,
   }: { readonly planned: Plan; readonly awaitsReadiness: boolean; readonly log: Logger },
 ): ApplyReport {
-  const { engine, rollback } = parts;
+  const { engine, health } = parts;
   const status = engine.status();
   const problems = [
-    ...unfinishedPackages(parts, awaitsReadiness),
+    ...unfinishedAddons(parts, awaitsReadiness),
     ...unfinishedWaits(parts),
     ...(awaitsReadiness ? [...lagging(parts), ...unreadyProblems(parts)] : unservedObjects(parts, status)),
     ...rolledBack(parts),
     ...problemReports(directory.snapshot, status, errorsOf(parts)),
   ];
-  if (awaitsReadiness && problems.length === 0) problems.push(...hiddenObjects(parts, status, directory));
-  for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of rollback.reports)
+  if (awaitsReadiness && problems.length === 0) problems.push(...hiddenObjects(status, directory));
+  for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of health.upgrades)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
   // Add the steps that ran but are not in the initial plan. That plan lacks the steps of packages and objects that were
@@ -64,47 +66,41 @@ export function reportApply(
   };
 }
 
-/**
- * Reports a problem if this node's files are older than the newest revision in the cluster. In that case, Keelson applied
- * that revision instead of the files.
- */
-function lagging({ versions }: SetParts): readonly ProblemReport[] {
-  const { stage, reason } = versions.decisions.of();
-  return stage === "lagging" ? [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }] : [];
+/** Reports a problem if this node's files are older than the accepted ones, which Keelson has applied instead. */
+function lagging({ cycle }: SetParts): readonly ProblemReport[] {
+  const reason = lagOf(cycle);
+  return reason === undefined ? [] : [{ ...NO_PLACE, message: `these files were not applied: ${reason}` }];
 }
 
-function unfinishedPackages(
-  { engine, packages, versions }: SetParts,
-  awaitsReadiness: boolean,
-): readonly ProblemReport[] {
-  // Count a paused package as unfinished even if its render is complete, because it may still run an earlier revision. For
-  // example, a user ends a rollback with `keelson resume`, but the pause keeps the current files from being applied.
-  const progressing = packages.views
-    .filter(
-      ({ name, state, waitsFor }) =>
-        (state === "progressing" || state === "rendering" || versions.decisions.of(name).stage === "paused") &&
-        waitsFor !== "dependency" &&
-        waitsFor !== "rejected" &&
-        versions.isFollowing(name) &&
-        (awaitsReadiness || !engine.isAddonPaused(name)),
-    )
-    .map(({ name, folder, message = versions.decisions.of(name).reason ?? "waiting for its render" }) => ({
-      file: `${folder}/${DESCRIPTOR_FILE}`,
-      line: 0,
-      message: `still ${message}: run keelson apply again`,
-    }));
-  const removing = packages.states.flatMap(({ record: { name, run }, error }) => {
-    if (run?.event.endsWith("-delete") !== true) return [];
-    const why = error ?? run.failure?.message ?? `its ${run.event} hooks have not finished: run keelson apply again`;
-    return [{ ...NO_PLACE, message: `package ${name} is being removed: ${why}` }];
+/** The add-ons that do not run their files yet, for a reason that is not reported elsewhere. */
+function unfinishedAddons(parts: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {
+  const { cycle, packages } = parts;
+  const stages = stagesOf(parts);
+  return [...cycle.state.addons].flatMap(([name, { source, settings, attempt }]) => {
+    const [kind, { reason = "waiting for its render", isBehind } = {}] = [
+      cycle.choiceOf(name)?.reason.kind,
+      stages.get(name),
+    ];
+    const place = settings.folder === undefined ? NO_PLACE : { file: `${settings.folder}/${DESCRIPTOR_FILE}`, line: 0 };
+    const error = packages.errorOf(name);
+    if (source === undefined) {
+      if (attempt?.phase.endsWith("-delete") !== true || (error === undefined && attempt.status === "cleared"))
+        return [];
+      const why = error ?? `its ${attempt.phase} hooks have not finished: run keelson apply again`;
+      return { ...NO_PLACE, message: `package ${name} is being removed: ${why}` };
+    }
+    if (kind === "conflict") return { ...place, message: `add-on ${name} is not applied: ${reason}` };
+    const isPaused = kind === "paused" && awaitsReadiness && isBehind === true;
+    const isUnderWay = error === undefined && (kind === "rendering" || kind === "hooks" || kind === "taking-over");
+    const message = packages.views.find((view) => view.name === name)?.message ?? reason;
+    return isPaused || isUnderWay ? { ...place, message: `still ${message}: run keelson apply again` } : [];
   });
-  return [...progressing, ...removing];
 }
 
 /** Reports add-ons that still wait for a dependency. Skips invalid dependencies, which are already reported as file errors. */
-function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly ProblemReport[] {
+function unfinishedWaits({ health, pipeline }: SetParts): readonly ProblemReport[] {
   const errors = new Set(pipeline.current?.rules.dependencies.map(({ error }) => error));
-  return dependencies.reports
+  return health.dependencies
     .filter(({ reason }) => !errors.has(reason))
     .map(({ addon, object, after, reason, file = "", line = 0 }) => ({
       file,
@@ -117,14 +113,12 @@ function unfinishedWaits({ dependencies, pipeline }: SetParts): readonly Problem
  * Reports objects that keep an earlier version because their manifests are not applied, although no file has an error: a file
  * is empty, or a label is mistyped. `keelson wait` fails for them too.
  */
-function hiddenObjects(
-  { evidence }: SetParts,
-  status: EngineStatus,
-  { addons }: OpenLoop["directory"],
-): readonly ProblemReport[] {
+function hiddenObjects(status: EngineStatus, { addons }: OpenLoop["directory"]): readonly ProblemReport[] {
   const hidden = status.kept.filter((each) => each.isHidden === true && isHeld(each));
   const messages = [
-    ...new Set(hidden.flatMap(({ live }) => evidence.doubtOf(live.ref, LASTING) ?? [])),
+    ...new Set(
+      hidden.flatMap(({ filter, findings }) => (filter === "doubtful-source" ? (findings?.[0]?.message ?? []) : [])),
+    ),
     ...[...mistypedAddons(status, addons.omitted)].map(
       (addon) => `a manifest of ${addon} was skipped: correct its mode label`,
     ),
@@ -133,7 +127,7 @@ function hiddenObjects(
 }
 
 function unreadyProblems(parts: SetParts): readonly ProblemReport[] {
-  return unreadyAddons(parts).map(({ ref, reason, isTemporary }) => ({
+  return parts.health.unreadyAddons().map(({ ref, reason, isTemporary }) => ({
     ...((ref && parts.engine.object(refKey(ref))?.desired?.origin) ?? NO_PLACE),
     message: isTemporary ? `timed out: ${reason}` : reason,
   }));
@@ -153,13 +147,10 @@ function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatu
   });
 }
 
-function rolledBack({ versions, records }: SetParts): readonly ProblemReport[] {
-  return [...versions.decisions.in("rolled-back")].map((addon) => {
-    const cause = records.pins.get(addon)?.pin.reason;
-    return {
-      ...NO_PLACE,
-      addon,
-      message: `add-on ${addon} is ${versions.decisions.of(addon).reason}${cause === undefined ? "" : ` (${cause})`}`,
-    };
+function rolledBack(parts: SetParts): readonly ProblemReport[] {
+  return [...stagesOf(parts)].flatMap(([addon, { stage, reason }]) => {
+    if (stage !== "rolled-back") return [];
+    const cause = automaticPinOf(parts.cycle.situation, addon)?.reason;
+    return { ...NO_PLACE, addon, message: `add-on ${addon} is ${reason}${cause === undefined ? "" : ` (${cause})`}` };
   });
 }

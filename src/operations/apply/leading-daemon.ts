@@ -2,7 +2,6 @@
 // the daemon's settings instead of those on the command line. The functions in this file are pure.
 import * as v from "valibot";
 import {
-  decodeState,
   type OwnConfigMap,
   ownerOf,
   parseSourceName,
@@ -10,6 +9,7 @@ import {
   type SetOptions,
   STATE_KEY,
   STATUS_KEY,
+  sourceNameIn,
 } from "../../controllers/addon/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 
@@ -47,7 +47,7 @@ export function leadingDaemon<Options extends SetOptions>(
   const status = v.safeParse(LED, stored?.data[STATUS_KEY]);
   if (!status.success || ownerOf(stored) === undefined) return undefined;
   const { instance, path, prune: published, rollbackAfterMs } = status.output;
-  const { source = own.source, namespace } = parseSourceName(decodeState(stored?.data[STATE_KEY])?.source?.source);
+  const { source = own.source, namespace } = parseSourceName(sourceNameIn(stored?.data[STATE_KEY]));
   const prune = prunePolicyFrom(published, own.prune);
   return {
     report: { instance, path, ...(prune === undefined && { unknownSettings: true }) },

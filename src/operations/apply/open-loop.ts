@@ -1,4 +1,5 @@
 // Starts the add-on reconcile loop for a CLI command such as `plan` or `apply`. Nothing in this file writes to the cluster.
+
 import { type Clock, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
@@ -9,8 +10,8 @@ import {
   environmentError,
   type FormerState,
   isAddonFile,
+  isChanging,
   isInUse,
-  KUBE_SYSTEM,
   type LoopListener,
   type LoopOptions,
   namesOf,
@@ -28,11 +29,12 @@ import {
 } from "../../controllers/addon/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import { type Journal, RevisionStore } from "../../history/index.ts";
+import type { Journal } from "../../history/index.ts";
 import { fencedClient, type KubeClient } from "../../kube/index.ts";
 import type { LeaderElector } from "../../leader-election/index.ts";
 import { ChangeLog, type Logger, silentLogger } from "../../log/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
+import type { Term } from "../../runtime/index.ts";
 import {
   admissionSource,
   buildElector,
@@ -43,7 +45,7 @@ import {
   type OperationIo,
   setOptions,
 } from "../../setup/index.ts";
-import { referencesOf, type Source } from "../../source/index.ts";
+import type { Source } from "../../source/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 import { leadingDaemon } from "./leading-daemon.ts";
 
@@ -80,6 +82,7 @@ export interface OpenLoop {
   readonly former: FormerState | undefined;
   /** The status ConfigMap at the start. */
   readonly stored: OwnConfigMap | undefined;
+  readonly control: OwnConfigMap | undefined;
   /** The actions that the loop has executed on objects so far. */
   readonly changes: readonly Change[];
 }
@@ -219,11 +222,8 @@ export async function openLoop(
     changes.push(change);
     options.onChange?.(change);
   });
-  const older = former && { state: former.state, store: new RevisionStore({ client, set, namespace: KUBE_SYSTEM }) };
-  const loop = new AddonLoop({ ...ports, changeLog }, { ...options, mode, listener, stored, former: older }, signal);
+  const loop = new AddonLoop({ ...ports, changeLog }, { ...options, mode, listener, stored, former }, signal);
   const { parts } = loop;
-  const isPreview = mode === "plan" || options.isBound === true;
-  parts.dependencies.isIgnored = isPreview;
   await parts.applySet?.open(signal);
   parts.engine.start(signal, "list");
   await loop.restore(
@@ -231,10 +231,13 @@ export async function openLoop(
     parseControl({ writers: control?.writers ?? new Map(), data: { ...former?.control, ...control?.data } }),
   );
   await parts.pipeline.take(files, signal);
+  // An import compares the stores of the earlier release with the files.
+  await (parts.keeper.isImported ? loop.reload() : loop.decide());
   const opened = {
     loop,
     parts,
     stored,
+    control,
     former,
     changes,
     get directory() {
@@ -243,24 +246,31 @@ export async function openLoop(
   };
   for (const { file, line, message } of overridesReport(opened.directory).overrides?.warnings ?? [])
     log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
-  if (isPreview) await parts.packages.preview({ client, signal }, () => declareForPreview(parts, signal));
-  await parts.pipeline.update();
-  if (isPreview && (await parts.versions.previewPins())) await parts.pipeline.update();
+  if (parts.keeper.readError !== undefined) throw new KeelsonError("Unreadable", parts.keeper.readError);
   await parts.engine.sync(signal);
-  await untilSettled(parts, clock, signal);
-  parts.confirmations.follow();
-  if (isPreview && parts.packages.previewUninstalls()) await parts.engine.sync(signal);
+  if (mode === "plan" || options.isBound === true) await preview(loop, { client, clock, signal });
   return opened;
 }
 
-/**
- * Passes the stored renders to the engine. If a chart uses `valuesFrom`, also reads the cluster: its values depend on
- * whether those objects are paused, or hidden by an error.
- */
-async function declareForPreview({ pipeline, packages, engine }: SetParts, signal: AbortSignal): Promise<void> {
-  await pipeline.update();
-  if (packages.states.some(({ situation: { found } }) => found !== undefined && referencesOf(found).length > 0))
-    await engine.sync(signal);
+/** Runs the loop on a copy of the state. */
+async function preview(loop: AddonLoop, { clock, ...term }: Term & { readonly clock: Clock }): Promise<void> {
+  const { keeper, cycle, engine, confirmations, packages } = loop.parts;
+  keeper.isPreview = true;
+  cycle.invalidate();
+  const advance = async (): Promise<void> => {
+    const before = engine.desired;
+    await loop.preview(term);
+    // A render can add kinds that are not listed yet.
+    await (engine.desired === before || packages.isEmpty
+      ? engine.checkRemovals(term.signal)
+      : engine.sync(term.signal));
+  };
+  await advance();
+  await untilSettled(loop.parts, advance, { clock, signal: term.signal });
+  confirmations.follow();
+  if (cycle.control.confirmation === undefined) return;
+  cycle.invalidate();
+  await advance();
 }
 
 /**
@@ -276,19 +286,23 @@ function required(directory: AddonSnapshot | undefined): AddonSnapshot {
   throw new KeelsonError("Unreadable", errors?.join("; ") || "the overrides are still being written: try again");
 }
 
-/**
- * If an object was just removed from the directory, waits a limited time for the directory to stop changing. Keelson prunes
- * nothing while the files are still changing.
- */
-async function untilSettled({ engine, evidence }: SetParts, clock: Clock, signal: AbortSignal): Promise<void> {
+/** Keelson prunes nothing while the files are still changing, so this waits a limited time for them to stop. */
+export async function untilSettled(
+  parts: SetParts,
+  advance: () => Promise<void>,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
+): Promise<void> {
+  const { engine, cycle, health } = parts;
   const deadline = clock.monotonic() + SETTLES_WITHIN_MS;
   for (;;) {
     const now = clock.monotonic();
-    const isRemoving = engine.plan().waiting.some(({ reason }) => reason === undefined);
-    if (!isRemoving || evidence.settlesAt() <= now || now >= deadline) return;
-    await clock.sleep(Math.max(1, Math.min(evidence.settlesAt(), deadline) - now), signal);
-    await evidence.scanNow(signal);
-    await engine.checkRemovals(signal);
+    const isWaiting = engine.plan().waiting.length + health.dependencies.length > 0;
+    if (!isWaiting || !isChanging(cycle.situation) || cycle.nodesAhead.length > 0 || now >= deadline) return;
+    const isLast = cycle.settlesAt <= now;
+    await clock.sleep(Math.max(1, Math.min(cycle.settlesAt, deadline) - now), signal);
+    await parts.scanNow(signal);
+    await advance();
+    if (isLast && cycle.settlesAt <= now) return;
   }
 }
 

@@ -50,6 +50,8 @@ export interface PlanReportInput {
   readonly identity: SetIdentity;
   /** The add-on directory. Used to find the line number of a field that the API server rejects. */
   readonly root: string;
+  /** Returns the plan as it is if the objects with these keys cannot be applied. Some deletions are then held. */
+  readonly replan?: (refusals: ReadonlyMap<string, string>) => Promise<Plan>;
   readonly signal: AbortSignal;
 }
 
@@ -72,7 +74,7 @@ type Judged =
  * as a problem instead of an action, because nothing changes until its file is fixed.
  */
 export async function planReport(input: PlanReportInput): Promise<PlannedSteps> {
-  const { plan } = input;
+  let { plan } = input;
   const unmasked: Judged[] = [];
   // The live Secrets have the old values, which other objects may repeat.
   const secrets: KubeObject[] = [];
@@ -85,13 +87,14 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
     Array.from(input.desired.objects.values(), ({ manifest }) => manifest),
     secrets,
   );
-  const judged = unmasked.map((each) => masked(each, mask));
-  const mayHold = plan.steps.some(({ kind }, at) => kind === "create" && judged[at]?.kind === "refused");
-  const noted = (step: StepReport): StepReport =>
-    mayHold && step.action === "delete"
-      ? { ...step, reason: `${step.reason}; apply may hold this, because a new object is rejected` }
-      : step;
-  const steps = judged.flatMap((each) => (each.kind === "step" ? [noted(each.report)] : []));
+  const byKey = new Map(unmasked.map((each, at) => [plan.steps[at]?.key ?? "", masked(each, mask)]));
+  const refusals = new Map(
+    [...byKey].flatMap(([key, each]) => (each.kind === "refused" ? [[key, each.problem.message] as const] : [])),
+  );
+  if (refusals.size > 0 && plan.steps.some(({ kind }) => kind === "delete"))
+    plan = (await input.replan?.(refusals)) ?? plan;
+  const judged = plan.steps.flatMap(({ key }) => byKey.get(key) ?? []);
+  const steps = judged.flatMap((each) => (each.kind === "step" ? [each.report] : []));
   const refused = judged.flatMap((each) => (each.kind === "refused" ? [each.problem] : []));
   const nothing = judged.length - steps.length - refused.length;
   steps.push(...keptSteps(plan, input.desired));

@@ -75,6 +75,11 @@ export async function reportPlan(
     omitted: omittedReport(addons),
     identity,
     root: snapshot.root,
+    async replan(refusals) {
+      parts.cycle.assumeRefusals(refusals);
+      await engine.checkRemovals(signal);
+      return engine.plan();
+    },
     signal,
   });
   const [packages, cluster] = [parts.packages.plans, await clusterUid(client, signal)];

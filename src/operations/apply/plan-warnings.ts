@@ -1,4 +1,4 @@
-import { disposableHooks, rowsByAddon, type SetParts } from "../../controllers/addon/index.ts";
+import { type SetParts, stagesOf } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
@@ -8,7 +8,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
 /**
  * Collects the warnings for a plan. They are about:
  * - upgrades that automatic rollback would not protect;
- * - versions that were rolled back before, and so are not applied;
+ * - versions that were rolled back before, or are in conflict with another add-on, and so are not applied;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops;
  * - hook objects of removed charts;
@@ -19,23 +19,21 @@ export async function planWarnings(
   steps: readonly StepReport[],
   signal: AbortSignal,
 ): Promise<Warnings> {
-  const { engine, rollback, stuckPods } = parts;
-  await rollback.renames.followUpgraded(signal);
-  const rows = rowsByAddon(engine);
+  const { health, keeper } = parts;
   const upgraded = new Set(
     steps.flatMap(({ action, addon, adopts }) => (action === "apply" && adopts !== true ? (addon ?? []) : [])),
   );
   const restarted = new Set(steps.filter(({ restarts }) => restarts).map(({ object }) => refKey(object)));
   const unprotected = await Promise.all(
     [...upgraded].map(async (addon) =>
-      (await rollback.facts.preview(addon, rows.get(addon) ?? [])).map((message) => ({ addon, message })),
+      (await health.previewUpgrade(addon, keeper.stored)).map((message) => ({ addon, message })),
     ),
   );
-  const stuck = await stuckPods.preview(({ key }) => restarted.has(key));
+  const stuck = await health.previewStuckPods(({ key }) => restarted.has(key));
   const names = parts.packages.views.map(({ name }) => name);
   return [
     ...unprotected.flat(),
-    ...ofRejectedVersions(parts),
+    ...ofWaitingVersions(parts),
     ...stuck.map(([addon, message]) => ({ addon, message })),
     ...ofPausedDrops(parts, names),
     ...ofRemovedCharts(parts),
@@ -43,11 +41,19 @@ export async function planWarnings(
   ];
 }
 
-function ofRejectedVersions({ records, rollback }: SetParts): Warnings {
-  return [...records.previewed].map(([addon, { pin }]) => ({
-    addon: rollback.facts.sourceNameOf(addon),
-    message: `this version was rolled back before, so it is not applied: the add-on will be pinned to revision ${pin.revision}`,
-  }));
+function ofWaitingVersions(parts: SetParts): Warnings {
+  return [...stagesOf(parts)].flatMap(([addon, { reason }]) => {
+    const kind = parts.cycle.choiceOf(addon)?.reason.kind;
+    if (kind === "conflict") return { addon, message: `it is not applied: ${reason}` };
+    const isNew =
+      parts.keeper.stored.addons.get(addon)?.source?.digest !== parts.cycle.state.addons.get(addon)?.source?.digest;
+    return kind === "rejected" && isNew
+      ? {
+          addon,
+          message: `this version was rolled back before, so it is not applied: run keelson resume ${addon} to allow it`,
+        }
+      : [];
+  });
 }
 
 function ofPausedDrops({ packages }: SetParts, names: readonly string[]): Warnings {
@@ -59,11 +65,11 @@ function ofPausedDrops({ packages }: SetParts, names: readonly string[]): Warnin
   );
 }
 
-function ofRemovedCharts({ packages }: SetParts): Warnings {
-  return packages.states.flatMap(({ record, situation }) => {
-    const hooks = disposableHooks(record, situation);
+function ofRemovedCharts({ packages, cycle }: SetParts): Warnings {
+  return [...cycle.state.addons.keys()].flatMap((addon) => {
+    const hooks = packages.disposableHooks(addon);
     const message = `its removal also deletes these hook objects, if they exist and no rule keeps them: ${hooks.join(", ")}`;
-    return hooks.length === 0 ? [] : { addon: record.name, message };
+    return hooks.length === 0 ? [] : { addon, message };
   });
 }
 

@@ -5,7 +5,6 @@ import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { ENVIRONMENTS_FOLDER } from "../../../source/index.ts";
 import { type Environment, formatEnvironment } from "../state/environment.ts";
 import type { OwnConfigMap } from "../state/own-config-map.ts";
-import { packageFoldersOf } from "../state/package-folders.ts";
 import { STATUS_KEY } from "../state/saved-state.ts";
 
 /** The environment that the user specified, and the environment that is stored in the cluster. */
@@ -22,6 +21,7 @@ const USAGE = v.pipe(
   v.parseJson(),
   v.object({
     summary: v.object({ desired: v.number(), kept: v.optional(v.number(), 0) }),
+    addons: v.optional(v.array(v.unknown()), []),
     leader: v.optional(v.unknown()),
     environment: v.optional(v.unknown()),
   }),
@@ -34,12 +34,11 @@ const USAGE = v.pipe(
  * - Its daemon runs a Keelson release that does not support `--environment`.
  */
 export function isInUse(status: OwnConfigMap | undefined): boolean {
-  if (packageFoldersOf(status).size > 0) return true;
   if (status?.data[STATUS_KEY] === undefined) return false;
   const parsed = v.safeParse(USAGE, status.data[STATUS_KEY]);
   if (!parsed.success) return true;
-  const { summary, leader, environment } = parsed.output;
-  return summary.desired + summary.kept > 0 || (leader !== undefined && environment === undefined);
+  const { summary, leader, environment, addons } = parsed.output;
+  return summary.desired + summary.kept + addons.length > 0 || (leader !== undefined && environment === undefined);
 }
 
 /** Why `--environment` needs the user's confirmation; undefined if it needs none. */

@@ -2,8 +2,7 @@
  * # candidates: the source's version of each add-on
  *
  * Builds one candidate version of each add-on from its files, overrides and rendered charts (`pipeline.ts`), and reads
- * the mode labels. It also collects the evidence from which prune decides whether a missing object was really removed
- * (`directory-evidence.ts`).
+ * the mode labels.
  *
  * Within `controllers/addon`, it may import only `state` and `overrides`.
  */
@@ -20,4 +19,4 @@ export type { AddonSnapshot } from "./pipeline.ts";
 export { loadOverrides } from "./pipeline.ts";
 export type { UpgradeRules } from "./rules.ts";
 export { upgradeRules, withRuleProblems } from "./rules.ts";
-export { parseSourceName } from "./source-facts.ts";
+export { parseSourceName, sourceNameIn } from "./source-name.ts";

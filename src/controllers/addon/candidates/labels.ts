@@ -105,6 +105,11 @@ export function desiredAddons(snapshot: ManifestSnapshot, applySet?: string): De
   return { input: refused.length === 0 ? input : { ...input, refused }, omitted, deprecated };
 }
 
+/** Whether {@link desiredAddons} applies an object. */
+export function isDeclared(manifest: ManifestObject, applySet: string | undefined): boolean {
+  return treatmentOfObject(manifest).kind === "declared" && !isOfOther(manifest, applySet);
+}
+
 /** Whether an object is labelled as a member of another ApplySet. It cannot be a member of two. */
 function isOfOther({ labels }: ManifestObject, applySet: string | undefined): boolean {
   const of = labels[APPLYSET_PART_OF_LABEL];

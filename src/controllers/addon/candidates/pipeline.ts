@@ -1,37 +1,22 @@
 import * as v from "valibot";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
+import { type Digest, haveSameItems } from "../../../object/index.ts";
 import { withPackages } from "../../../source/index.ts";
-import type { HeldOverrides, OverrideStage, OverrideStagePorts } from "../overrides/index.ts";
-import { addonAt } from "../state/addon.ts";
+import type { HeldOverrides, OverrideStage, OverrideStagePorts, StoredText } from "../overrides/index.ts";
 import type { OwnConfigMap } from "../state/own-config-map.ts";
-import type { PackageFolders } from "../state/package-folders.ts";
-import { packageFoldersOf } from "../state/package-folders.ts";
 import { STATUS_KEY } from "../state/saved-state.ts";
-import { unrecordedOf } from "../state/unrecorded.ts";
-import type { DirectoryEvidence } from "./directory-evidence.ts";
 import { EnvironmentGuard, type EnvironmentPorts } from "./environment-guard.ts";
 import type { DesiredAddons } from "./labels.ts";
 import { desiredAddons } from "./labels.ts";
 import type { PackageView } from "./package-view.ts";
 import type { UpgradeRules } from "./rules.ts";
 import { upgradeRules, withRuleProblems } from "./rules.ts";
-import { EarlierOverrides, type EarlierOverridesPorts } from "./upgrading.ts";
 
-/** The packages of a source, with their stored rendered manifests. */
-type Renders = Omit<OverrideStagePorts["packages"], "views"> & {
-  readonly views: readonly PackageView[];
-  readonly lost: ReadonlySet<string>;
-  reset(folders: PackageFolders): void;
-  load(signal: AbortSignal): Promise<void>;
-};
+/** The packages of a source, with the objects of their renders. */
+type Renders = Omit<OverrideStagePorts["packages"], "views"> & { readonly views: readonly PackageView[] };
 
 /** The dependencies of a {@link Pipeline}. */
 export interface PipelinePorts {
-  /** See `ActiveVersions.isFollowing`. Default: true. */
-  readonly isFollowing?: (addon: string) => boolean;
-  /** Whether the add-on runs a revision that a user has rolled back to. Default: false. */
-  readonly isPinned?: (addon: string) => boolean;
   readonly packages: Renders;
   readonly overrides: Omit<OverrideStagePorts, "packages">;
   readonly environment: EnvironmentPorts;
@@ -40,18 +25,16 @@ export interface PipelinePorts {
    * ConfigMap. If they match, it does not read the copy of the overrides that is stored in the cluster.
    */
   readonly isSinglePass: boolean;
-  readonly evidence: Pick<DirectoryEvidence, "seen">;
   /** Id of the ApplySet that members are marked with. */
   readonly applySet: string | undefined;
   readonly keepsRevisions: boolean;
-  readonly revisions?: EarlierOverridesPorts["revisions"];
-  /** Passes the result to the engine, and resolves when the engine has it. */
-  readonly declare: (result: AddonSnapshot) => Promise<void>;
+  /** Takes the result. */
+  readonly onResult: (result: AddonSnapshot) => Promise<void>;
 }
 
 /** The desired state of a directory at one moment. Immutable. */
 export interface AddonSnapshot {
-  /** The directory's files. A package's files are replaced by the rendered manifests of its active version. */
+  /** The directory's files. A package's files are replaced by the objects of their render, or else of the active one. */
   readonly snapshot: ManifestSnapshot;
   /** Changes when the files change, but not when a render or hook finishes. */
   readonly filesSequence?: number;
@@ -59,8 +42,7 @@ export interface AddonSnapshot {
   readonly packages: readonly PackageView[];
   readonly rules: UpgradeRules;
   /**
-   * True if the overrides have an error and there is no last good version. The snapshot must then not be passed to the
-   * engine.
+   * True if the overrides have an error and there is no last good version. The files must then not be accepted.
    */
   readonly isBlocked: boolean;
   /** The add-ons that use the last good version of an override, because the override's file has an error. */
@@ -68,28 +50,10 @@ export interface AddonSnapshot {
   readonly heldOverrides?: HeldOverrides | undefined;
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
-  /**
-   * For each package, a digest of its input (files and values) and its overrides. Computing it needs no render. If a package
-   * has invalid files or a failed hook, the input of its active version is used instead of its current input.
-   */
-  readonly packageInputs: Readonly<Record<string, Digest>>;
   /** The digest of the overrides of objects; undefined if there are none. */
   readonly overridesDigest?: Digest | undefined;
-  /** Alternative digests for `packageInputs`, which other Keelson releases may have stored. */
-  readonly packageAliases?: Readonly<Record<string, readonly Digest[]>> | undefined;
-}
-
-/** Whether an add-on has an error in its files, or cannot be read at all. */
-export function hasInvalidFiles(addon: string, { snapshot, packages }: AddonSnapshot): boolean {
-  // The last comparison handles a folder that cannot be listed. The error then has the path `dns`, while the add-on is
-  // named `dns/`.
-  return (
-    snapshot.state.kind === "missing" ||
-    packages.some(({ name, state }) => name === addon && state === "failed") ||
-    snapshot.problems.some(
-      ({ file, addon: target }) => target === addon || addonAt(file, packages) === addon || `${file}/` === addon,
-    )
-  );
+  /** Those overrides, as the state stores them. */
+  readonly overrides?: StoredText | undefined;
 }
 
 const USED_OVERRIDES = v.pipe(
@@ -119,19 +83,11 @@ export class Pipeline {
   /** The override paths and digest from the stored status, that is, from the last time the add-ons were applied. */
   #usedOverrides: v.InferOutput<typeof USED_OVERRIDES> | undefined;
   #current: AddonSnapshot | undefined;
-  readonly #earlier: EarlierOverrides;
-  #declared: Promise<void> = Promise.resolve();
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(ports: PipelinePorts) {
     this.#ports = ports;
     this.#environment = new EnvironmentGuard(ports.environment);
-    this.#earlier = new EarlierOverrides({
-      revisions: ports.revisions,
-      withStored: (objects) => this.#overrides?.mergeInto(objects, "stored") ?? objects,
-      isFollowing: ports.isFollowing ?? (() => true),
-      isPinned: ports.isPinned ?? (() => false),
-    });
   }
 
   /** The active environment, the error from storing it (if any), and the digest of the stored overrides. */
@@ -150,7 +106,7 @@ export class Pipeline {
     return this.#current;
   }
 
-  /** Called with the directory's files. Resolves when the engine has their objects. */
+  /** Called with the directory's files. Resolves when the result has been taken. */
   take(files: ManifestSnapshot, signal: AbortSignal): Promise<void> {
     return this.#run(async () => {
       // Ignore a snapshot that is not newer than the last one. Snapshots can arrive out of order, because they come both
@@ -171,14 +127,12 @@ export class Pipeline {
     return this.#environment.store(signal);
   }
 
-  /** Restores the environment, rendered manifests and overrides that are stored in the cluster. */
+  /** Restores the environment and the overrides that are stored in the cluster. */
   restore(status: OwnConfigMap | undefined, environment: string | undefined, signal: AbortSignal): Promise<void> {
-    return this.#run(async (packages) => {
+    return this.#run(async () => {
       this.#environment.restore(status);
       this.#environment.onStored(environment);
-      packages.reset(packageFoldersOf(status));
       this.#overrides?.reset();
-      this.#earlier.restore(unrecordedOf(status));
       const used = v.safeParse(USED_OVERRIDES, status?.data[STATUS_KEY]);
       this.#usedOverrides = used.success ? used.output : undefined;
       if (this.#offered !== undefined) await this.#take(this.#offered, signal);
@@ -196,9 +150,7 @@ export class Pipeline {
     await overrides.save(signal, isLost);
     if ((overrides.storeError === undefined) === (before === undefined)) return;
     this.#isStale = true;
-    // Do not await the update. The engine calls this method while it loads a desired set, and `update` waits for the engine
-    // to load the next one, so awaiting it would deadlock.
-    this.update().catch(() => {});
+    await this.update();
   }
 
   /** The active overrides that change a package's descriptor (`keelson.yaml`). */
@@ -248,12 +200,9 @@ export class Pipeline {
     return this.retryOverrides(signal);
   }
 
-  /**
-   * Passes the current state of the packages to the engine. If `signal` is set, first retries loading any stored rendered
-   * manifests that could not be read.
-   */
-  update(signal?: AbortSignal): Promise<void> {
-    return this.#run(async (packages) => signal && packages.load(signal));
+  /** Publishes the current state of the packages, if it has changed. */
+  update(): Promise<void> {
+    return this.#run(async () => {});
   }
 
   async #take(offered: ManifestSnapshot, signal: AbortSignal): Promise<void> {
@@ -265,101 +214,46 @@ export class Pipeline {
       this.#overrides ??= new (await loadOverrides()).OverrideStage({ ...overrides, packages });
       const storedDigest = isSinglePass && used?.paths.length === 0 ? used.digest : undefined;
       await this.#overrides.take(files, { paths: used?.paths ?? [], storedDigest, isRefused }, signal);
-      await this.#earlier.load(packages.views, files.objects, signal);
       this.#isStale = true;
     } else await packages.take(files, signal);
     [this.#offered, this.#files] = [offered, files];
   }
 
-  /**
-   * Runs `step` after all earlier calls, then passes the result to the engine. The next call does not wait for the engine,
-   * which may take long.
-   */
-  async #run<T>(step: (packages: Renders) => Promise<T>): Promise<T> {
-    const turn = this.#turn.then(() => {
+  /** Runs `step` after all earlier calls, then publishes the result. */
+  #run(step: () => Promise<unknown>): Promise<void> {
+    const turn = this.#turn.then(async () => {
       const before = this.#files;
-      return step(this.#ports.packages).finally(() => this.#publish(before));
+      await step().finally(() => this.#publish(before));
     });
     this.#turn = turn.catch(() => {});
-    const result = await turn;
-    await this.#declared;
-    return result;
+    return turn;
   }
 
-  #publish(before: ManifestSnapshot | undefined): void {
-    const { evidence, applySet } = this.#ports;
+  async #publish(before: ManifestSnapshot | undefined): Promise<void> {
     const [files, packages] = [this.#files, this.#ports.packages.views];
     if (files === undefined) return;
-    if (!this.#isStale && files === before && isSame(packages, this.#current?.packages ?? [])) return;
-    this.#isStale = false;
+    if (!this.#isStale && files === before && haveSameItems(packages, this.#current?.packages ?? [])) return;
     const overridden = this.#overrides?.merge();
-    const unpinned = packages.filter(({ name }) => this.#ports.isPinned?.(name) !== true);
-    const kept = overridden && this.#earlier.keptIn(overridden.snapshot.objects, unpinned);
-    const snapshot = {
-      ...(overridden?.snapshot ?? withPackages(files, packages)),
-      ...(kept && { objects: kept.objects }),
-      sequence: (this.#current?.snapshot.sequence ?? 0) + 1,
-    };
-    // Remember the objects with their overrides, so that a package keeps these overrides during its next upgrade. A one-shot
-    // command remembers nothing: it takes the earlier overrides from the cluster.
-    if (!this.#ports.isSinglePass) this.#earlier.remember(snapshot.objects, packages);
-    const labelled = desiredAddons(snapshot, applySet);
-    const isEmptyMeant = overridden?.hasDisabled === true || packages.some(({ state }) => state !== "failed");
-    const addons = { ...labelled, input: { ...labelled.input, isEmptyMeant } };
-    evidence.seen(snapshot, { ...addons, packages, written: files.objects, lost: this.#ports.packages.lost });
-    // Parse the `keelson.dev/after` and `keelson.dev/rollback-after` annotations only once `evidence.seen` has run, so that
-    // their errors do not block prunes. Such an error cannot make an object look removed.
+    const sequence = (this.#current?.snapshot.sequence ?? 0) + 1;
+    const snapshot = { ...(overridden?.snapshot ?? withPackages(files, packages)), sequence };
+    const labelled = desiredAddons(snapshot, this.#ports.applySet);
     const rules = upgradeRules(snapshot, packages, this.#ports);
     this.#current = {
       snapshot: withRuleProblems(snapshot, rules),
       filesSequence: files.sequence,
       rules,
-      addons,
+      addons: { ...labelled, input: { ...labelled.input, isEmptyMeant: overridden?.hasDisabled === true } },
       packages,
       isBlocked: this.#overrides?.isBlocked === true,
       staleOverrides: overridden?.stale ?? new Set(),
       heldOverrides: overridden?.held,
       overrideRoots: overridden?.roots,
       overridesDigest: overridden?.digest,
-      packageInputs: Object.fromEntries(packages.map((each) => [each.name, sourceDigest(each, overridden?.digest)])),
-      packageAliases: Object.fromEntries(
-        packages.map(({ name, aliases = [] }) => [
-          name,
-          aliases.map((each) => withOverrides(each, overridden?.digest)),
-        ]),
-      ),
+      overrides: overridden?.stored,
     };
-    this.#declare(this.#current, overridden?.snapshot.objects ?? snapshot.objects, kept?.awaitsValues);
+    // Stay stale if the result is not taken, so that the next call tries again.
+    this.#isStale = true;
+    await this.#ports.onResult(this.#current);
+    this.#isStale = false;
   }
-
-  /** Passes a result to the engine. `offered` are its objects as they are with the current overrides. */
-  #declare(result: AddonSnapshot, offered: readonly ManifestObject[], awaitsValues = false): void {
-    this.#declared = this.#ports.declare(result).then(() => {
-      this.#earlier.onReceived(offered);
-      if (!awaitsValues) return;
-      // Publish again, so that a package gets its current overrides if its values turn out to be unchanged.
-      this.#isStale = true;
-      return this.update();
-    });
-    // Prevent an unhandled rejection. Callers that await `#declared` still get the error.
-    this.#declared.catch(() => {});
-  }
-}
-
-function sourceDigest({ state, input, rendered, filesInput }: PackageView, overrides: Digest | undefined): Digest {
-  return withOverrides(filesInput ?? (state === "failed" ? (rendered ?? input) : input), overrides);
-}
-
-/** Combines the digests of a package's files and of the overrides. A revision stores the result in its `source` field. */
-export function withOverrides(files: Digest, overrides: Digest | undefined): Digest {
-  return overrides === undefined ? files : digestOf([files, overrides]);
-}
-
-function isSame(a: readonly PackageView[], b: readonly PackageView[]): boolean {
-  const summary = (views: readonly PackageView[]): string =>
-    JSON.stringify(views.map((view) => ({ ...view, objects: view.objects.length })));
-  return (
-    summary(a) === summary(b) &&
-    a.every(({ objects }, at) => objects.every(({ digest }, index) => digest === b[at]?.objects[index]?.digest))
-  );
 }

@@ -133,11 +133,16 @@ function annotatedWith(
   return found;
 }
 
-function dependencyOf({ value, ...subject }: Annotated, names: ReadonlySet<string>): Dependency {
-  const written = value
+/** The names in a `keelson.dev/after`, as written. */
+export function namesIn(value: string): readonly string[] {
+  return value
     .split(/[,\n]/)
     .map((text) => text.trim())
     .filter((text) => text !== "");
+}
+
+function dependencyOf({ value, ...subject }: Annotated, names: ReadonlySet<string>): Dependency {
+  const written = namesIn(value);
   const errors = written.length === 0 ? ["it names no add-on: list add-ons, separated by commas, or remove it"] : [];
   const after = written.map((text) => {
     const [name, ...others] = matchingAddons(text, names);

@@ -20,7 +20,10 @@ import { isMentioned, wantedOf } from "./wanted.ts";
 export function accept(draft: Draft, files: Files): void {
   const [generation, { digest, content, source, mounts }] = [nextGeneration(draft.situation), files];
   const doubt = doubtOf(draft.state, files, generation);
-  draft.set({ generation, digest, content, source, mounts, doubt, isEmptied: undefined });
+  const suspects = Object.fromEntries(
+    (files.suspects ?? []).map((fault) => [fault, draft.state.suspects?.[fault] ?? generation]),
+  );
+  draft.set({ generation, digest, content, source, mounts, suspects, doubt, isEmptied: undefined });
 
   for (const [name, addon] of [...draft.state.addons])
     if (addon.source !== undefined && !files.addons.has(name))

@@ -56,7 +56,11 @@ function historyWith(draft: Draft, addon: Addon, { version, restores, automatic 
   if (!joinsRevision(draft, last, restores))
     draft.set({ revision: draft.state.revision + 1, revisedIn: draft.state.generation });
   const { revision } = draft.state;
-  return [...earlier, ...(last === undefined ? [] : [{ ...last, until: revision }]), { revision, version, restores, automatic }];
+  return [
+    ...earlier,
+    ...(last === undefined ? [] : [{ ...last, until: revision }]),
+    { revision, version, restores, automatic },
+  ];
 }
 
 /** One update is one revision. The renders of the same change join it for a few seconds, but no add-on has two entries in it. */
@@ -72,7 +76,11 @@ function joinsRevision(
 function itemOf(situation: Situation, claim: Claim, [key, member]: readonly [ObjectKey, Member | undefined]): Item {
   const before = situation.state.inventory.get(key);
   const item = before === undefined || isDeleted(situation, key, before) ? undefined : before;
-  const own = { addon: claim.name, member, isProtected: isProtectedBy(claim.addon, key, item) };
+  const own = {
+    addon: claim.name,
+    member,
+    isProtected: isProtectedBy(claim.addon, key, isDeclared(claim, member) ? undefined : item),
+  };
   if (item === undefined) return { ...own, since: situation.state.revision, wasCreated: !exists(situation, key) };
   return {
     ...own,
@@ -80,6 +88,11 @@ function itemOf(situation: Situation, claim: Claim, [key, member]: readonly [Obj
     wasCreated: item.wasCreated,
     hasMoved: item.hasMoved === true || item.addon !== claim.name,
   };
+}
+
+/** Valid files that declare an object say all about its protection, even if only their render has its name. */
+function isDeclared({ addon, cause }: Claim, member: Member | undefined): boolean {
+  return cause === "files" && member !== undefined && addon.source?.error === undefined;
 }
 
 /** An object that was removed and is gone is a new object if it returns, even if its item has not been dropped yet. */
@@ -112,7 +125,11 @@ function isRenderedForApis(addon: Addon, { render }: Version): boolean {
 
 function progressOf(situation: Situation, addon: Addon, { name, version, cause }: Activation): Partial<Addon> {
   const render = renderOf(addon, version.render);
-  const isRefreshed = cause === "files" && render?.input === addon.source?.input && render !== undefined && isRefreshPending(situation, { name, addon });
+  const isRefreshed =
+    cause === "files" &&
+    render?.input === addon.source?.input &&
+    render !== undefined &&
+    isRefreshPending(situation, { name, addon });
   return {
     firstEdit: cause === "files" ? undefined : addon.firstEdit,
     next: supersedesNext(addon, render) ? undefined : addon.next,

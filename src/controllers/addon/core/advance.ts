@@ -9,7 +9,7 @@ import { claimOf, hasAcceptedFiles, isEmptied, mustAccept } from "./lag.ts";
 import { forgetDeleted, forgetRemoved } from "./retention.ts";
 import { rollBackFailed } from "./rollback.ts";
 import { type Named, named, type Situation } from "./situation.ts";
-import type { AddonName, Entry, ObjectKey, State } from "./state.ts";
+import type { Addon, AddonName, Entry, ObjectKey, State } from "./state.ts";
 import { beginUninstall } from "./uninstall.ts";
 import { isApplied, isChanging, owesHooks } from "./wanted.ts";
 
@@ -84,9 +84,22 @@ function noteApplied(draft: Draft, { name, addon }: Named): void {
 
 function noteHealthy(draft: Draft, { name, addon }: Named): void {
   const entry = addon.history.at(-1);
-  if (entry?.wasApplied !== true || entry.wasHealthy === true || owesHooks(addon, entry.version, "post")) return;
-  if (draft.situation.cluster.healthOf(name, entry.revision) === "healthy")
-    replaceActive(draft, name, { ...entry, wasHealthy: true });
+  if (entry === undefined) return;
+  const health = draft.situation.cluster.healthOf(name, entry.revision);
+  if (health === "lapsed") forgetHealth(draft, { name, addon });
+  else if (entry.wasHealthy === true ? health === "revoked" : health === "healthy" && hasFinished(addon, entry))
+    replaceActive(draft, name, { ...entry, wasHealthy: entry.wasHealthy !== true });
+}
+
+function hasFinished(addon: Addon, { wasApplied, version }: Entry): boolean {
+  return wasApplied === true && !owesHooks(addon, version, "post");
+}
+
+function forgetHealth(draft: Draft, { name, addon: { history } }: Named): void {
+  if (history.some(({ wasHealthy }) => wasHealthy === true))
+    draft.editAddon(name, () => ({
+      history: history.map((entry) => (entry.wasHealthy === true ? { ...entry, wasHealthy: undefined } : entry)),
+    }));
 }
 
 function replaceActive(draft: Draft, name: AddonName, entry: Entry): void {

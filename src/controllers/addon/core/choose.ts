@@ -18,7 +18,7 @@ import {
   renderOf,
   UNMANAGED,
 } from "./state.ts";
-import { inheritedKeys, isInstalledAlready, needsAdoption } from "./take-over.ts";
+import { inheritedKeys, isInstalledAlready } from "./take-over.ts";
 import { awaitsDependency, isActive, isApplied, isRejected, owesHooks, versionOf, wantedOf } from "./wanted.ts";
 
 /** Why an add-on is where it is, and at most one thing to do about it. */
@@ -35,21 +35,27 @@ export interface Choice {
 /** `kind` says what a user can do, if anything. */
 export type Reason =
   | { readonly kind: "paused" | "invalid-request" | "pinned" | "pin-expired" | "pin-refused" | "error" | "rejected" }
-  | { readonly kind: "dependency" | "lagging" | "rendering" | "taking-over" | "needs-adoption" | "hooks" }
+  | { readonly kind: "dependency" | "lagging" | "rendering" | "taking-over" | "hooks" }
   | { readonly kind: "unmanaged" | "current" }
   | { readonly kind: "conflict"; readonly key: ObjectKey; readonly owner: AddonName };
 
 type Row<T> = (situation: Situation, subject: T) => Choice | undefined;
 
 /** The rows that do not need the version of the files. */
-const OVERRULING: readonly Row<Named>[] = [whileFrozen, whilePinned, withError, whileRejected, afterDependencies, adopting];
+const OVERRULING: readonly Row<Named>[] = [
+  whileFrozen,
+  whilePinned,
+  withError,
+  whileRejected,
+  afterDependencies,
+  adopting,
+];
 
 /** The rows that lead to the version of the files. */
 const PROGRESSING: readonly Row<Claim>[] = [
   inConflict,
   inheriting,
   withoutHooks,
-  takingOver,
   afterRunningHook,
   withPreHooks,
   activating,
@@ -123,7 +129,10 @@ function adopting(situation: Situation, subject: Named): Choice | undefined {
     return undefined;
   const claim = { ...subject, version: versionOf(situation, subject.addon, render), cause: "files" } as const;
   const hook = nextHook(render, "pre");
-  const takeOver = hook && { reason: { kind: "taking-over" } as const, hook: hasJob(situation, subject) ? undefined : hook };
+  const takeOver = hook && {
+    reason: { kind: "taking-over" } as const,
+    hook: hasJob(situation, subject) ? undefined : hook,
+  };
   return inConflict(situation, claim) ?? takeOver ?? activating(situation, claim);
 }
 
@@ -170,10 +179,6 @@ function withoutHooks(situation: Situation, claim: Claim): Choice | undefined {
   if (!owesHooks(addon, version, "pre") && !owesHooks(addon, version, "post")) return undefined;
   if (!addon.settings.skipsHooks && !isInstalledAlready(situation, claim)) return undefined;
   return { reason: { kind: "hooks" }, skipsHooksOf: version.render };
-}
-
-function takingOver(situation: Situation, claim: Claim): Choice | undefined {
-  return needsAdoption(situation, claim) ? { reason: { kind: "needs-adoption" } } : undefined;
 }
 
 /** A new render does not overtake a running hook of another one, such as a migration. `hooks: Skip` gets past it. */

@@ -91,14 +91,14 @@ function isAheadOfState({ state, cluster }: Situation, key: ObjectKey): boolean 
 }
 
 /**
- * The writes to make while the state cannot be written, so that plain files can fix a webhook which rejects it. Each object
- * must get the {@link stampOf} the stored state. Packages and deletions wait.
+ * The manifests to apply while the state cannot be written, so that plain files or a rollback can fix a webhook which rejects
+ * it. Each object must get the {@link stampOf} the stored state. Packages and deletions wait.
  */
-export function unsavedWrites(situation: Situation): ReadonlyMap<ObjectKey, Member> {
-  if (!mustAccept(situation)) return new Map();
+export function unsavedMembers(situation: Situation): ReadonlyMap<ObjectKey, Member> {
+  if (!mustAccept(situation) && !isUsable(situation)) return new Map();
   // The node's entry may be as unwritable as the state.
-  const alone = { ...situation, leader: { ...situation.leader, node: undefined } };
-  const unsaved = { ...alone, state: advance(alone) };
+  const leader = mustAccept(situation) ? { ...situation.leader, node: undefined } : situation.leader;
+  const unsaved = advance({ ...situation, leader });
   const isPlain = (state: State, key: ObjectKey): boolean => {
     const owner = named(state, state.inventory.get(key)?.addon);
     return (
@@ -106,13 +106,11 @@ export function unsavedWrites(situation: Situation): ReadonlyMap<ObjectKey, Memb
       (activeOf(owner.addon).render === undefined && memberOf(state.inventory.get(key))?.isGenerated !== true)
     );
   };
-  const keys = [...unsaved.state.inventory.keys()].filter(
-    (key) => isPlain(situation.state, key) && isPlain(unsaved.state, key),
-  );
   return new Map(
-    keys.flatMap((key) => {
-      const member = writeOf(unsaved, key);
-      return member === undefined ? [] : [[key, member] as const];
+    [...unsaved.inventory].flatMap(([key, item]) => {
+      const [member, stored] = [memberOf(item), memberOf(situation.state.inventory.get(key))];
+      const isNew = member !== undefined && member.isUnread !== true && member.digest !== stored?.digest;
+      return isNew && isPlain(situation.state, key) && isPlain(unsaved, key) ? [[key, member] as const] : [];
     }),
   );
 }

@@ -11,39 +11,55 @@
 export { advance, isUsable, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
 export { type Choice, choose, type Reason } from "./choose.ts";
-export { pruneOf, stampOf, type Task, tasksOf, unsavedWrites, writeOf } from "./effects.ts";
 export { Draft } from "./draft.ts";
-export { isFrozen, named, pinOf } from "./situation.ts";
+export { pruneOf, stampOf, type Task, tasksOf, unsavedMembers, writeOf } from "./effects.ts";
+export { skipHooks } from "./hooks.ts";
 export { claimOf, hasAcceptedFiles, isEmptied, mustAccept, nodesAhead, reportOf } from "./lag.ts";
 export { manifestsOf } from "./manifests.ts";
-export { confirmationOf, type Verdict } from "./removal.ts";
+export { confirmationOf, type Verdict, verdictsOn } from "./removal.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
 export { fallbackOf, isRefused, rollbackTarget } from "./rollback.ts";
 export type { ClusterView, Files, HookJob, Leader, Named, NodeEntry, Requests, Situation } from "./situation.ts";
+export { isFrozen, named, pinOf } from "./situation.ts";
 export {
   type Addon,
   type Attempt,
   activeOf,
+  EMPTY_STATE,
   type Entry,
+  entryAt,
   type Failure,
   type Hook,
   type HookCounts,
   type HookPhase,
-  isInstalled,
-  NO_OVERRIDES,
-  NO_VERSION,
-  UNMANAGED,
-  type Version,
-  EMPTY_STATE,
-  entryAt,
   type Item,
+  isInstalled,
   type Manifests,
   type Member,
   memberOf,
+  NO_OVERRIDES,
+  NO_VERSION,
   type Render,
   renderOf,
   type Settings,
   type Source,
   type State,
+  UNMANAGED,
+  type Version,
 } from "./state.ts";
-export { isActive, isApplied, isChanging, isMentioned, isReady, isRefreshPending, isRejected, owesHooks, versionOf, runsItsFiles, wantedContent, wantedOf } from "./wanted.ts";
+export { Survey } from "./survey.ts";
+export { awaitedDeleteHooks, uninstallVerdict } from "./uninstall.ts";
+export {
+  isActive,
+  isApplied,
+  isChanging,
+  isMentioned,
+  isReady,
+  isRefreshPending,
+  isRejected,
+  owesHooks,
+  runsItsFiles,
+  versionOf,
+  wantedContent,
+  wantedOf,
+} from "./wanted.ts";

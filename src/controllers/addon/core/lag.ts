@@ -23,11 +23,11 @@ export function nodesAhead(situation: Situation): readonly string[] {
 
 /** Whether the leader has to accept its files. Until it has, the state is outdated, and it does nothing else. */
 export function mustAccept(situation: Situation): boolean {
-  return hasAcceptedFiles(situation) ? isAskedToAccept(situation) : hasFiles(situation) && !lags(situation);
+  return hasAcceptedFiles(situation) ? hasOtherValues(situation) : hasFiles(situation) && !lags(situation);
 }
 
-function isAskedToAccept({ state, requests, leader }: Situation): boolean {
-  return requests.acceptAgain === state.generation || leader.files?.content !== state.content;
+function hasOtherValues({ state, leader }: Situation): boolean {
+  return leader.files?.content !== state.content;
 }
 
 function hasFiles({ leader }: Situation): boolean {

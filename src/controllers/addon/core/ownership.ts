@@ -22,8 +22,12 @@ export function keeperOf(situation: Situation, claim: Claim, key: ObjectKey): Na
   if (owner === undefined || keepsWhileFrozen(situation, owner)) return owner;
   if (item?.removal !== undefined) return undefined;
   if (keepsWhilePinned(situation, owner)) return owner;
-  if (takesFromUnpinned(claim)) return undefined;
+  if (takesFromUnpinned(claim) || outranks(claim.version.manifests.members.get(key), item?.member)) return undefined;
   return takesNothing(claim) || declares(situation, owner, key) ? owner : undefined;
+}
+
+function outranks(claimed: Member | undefined, owned: Member | undefined): boolean {
+  return owned?.isYielding === true && claimed?.isYielding !== true;
 }
 
 function keepsWhileFrozen(situation: Situation, { name }: Named): boolean {
@@ -44,13 +48,14 @@ function takesNothing({ addon, cause }: Claim): boolean {
 }
 
 function declares(situation: Situation, owner: Named, key: ObjectKey): boolean {
-  return owner.addon.source?.error === undefined && wantedOf(situation, owner)?.manifests.members.has(key) === true;
+  const member = wantedOf(situation, owner)?.manifests.members.get(key);
+  return member !== undefined && member.isUnread !== true;
 }
 
 /** The first object of a version that another add-on keeps with other content, or keeps although it has left the files. */
 export function conflictOf(situation: Situation, claim: Claim): { key: ObjectKey; owner: AddonName } | undefined {
   for (const [key, member] of claim.version.manifests.members) {
-    const owner = keeperOf(situation, claim, key);
+    const owner = member.isYielding === true || member.isUnread === true ? undefined : keeperOf(situation, claim, key);
     if (owner !== undefined && !isShared(situation, owner, [key, member])) return { key, owner: owner.name };
   }
   return undefined;

@@ -1,7 +1,7 @@
 // Bounds the size of the state.
 import type { Draft } from "./draft.ts";
 import { type Named, pinOf, type Situation } from "./situation.ts";
-import { type Addon, type AddonName, type Entry, entryAt, type ObjectKey } from "./state.ts";
+import { type Addon, type AddonName, type Entry, entryAt, isInstalled, type ObjectKey } from "./state.ts";
 
 /** An add-on's record without the entries and renders that have expired. */
 export function withoutExpired(situation: Situation, subject: Named): Addon {
@@ -11,10 +11,15 @@ export function withoutExpired(situation: Situation, subject: Named): Addon {
       isRecentInSet(situation, entry) ||
       isRecentVersion(situation, addon, entry) ||
       isPinnedEntry(situation, subject, entry) ||
+      isRestored(addon, entry) ||
       isLastHealthy(addon, entry),
   );
   const renders = addon.renders.filter(
-    ({ id }) => id === addon.next || id === addon.adopted || id === addon.attempt?.render || history.some(({ version }) => version.render === id),
+    ({ id }) =>
+      id === addon.next ||
+      id === addon.adopted ||
+      id === addon.attempt?.render ||
+      history.some(({ version }) => version.render === id),
   );
   return { ...addon, history, renders };
 }
@@ -23,9 +28,20 @@ function isRecentInSet({ state, limits }: Situation, { until = Infinity }: Entry
   return until > state.revision - limits.revisions;
 }
 
-/** An add-on keeps its last versions however often the others change. */
+/** An add-on keeps the last versions that ran, however often the others change. */
 function isRecentVersion({ limits }: Situation, { history }: Addon, entry: Entry): boolean {
-  return history.indexOf(entry) >= history.length - limits.versions;
+  const later = history.slice(history.indexOf(entry) + 1).filter(hasRun);
+  const versions = new Set(later.map(({ version }) => version.content));
+  return hasRun(entry) && later.length < 2 * limits.versions && versions.size < limits.versions;
+}
+
+function hasRun({ wasApplied, version }: Entry): boolean {
+  return wasApplied === true && isInstalled(version);
+}
+
+function isRestored(addon: Addon, entry: Entry): boolean {
+  const target = addon.history.at(-1)?.restores;
+  return target !== undefined && entry === entryAt(addon, target);
 }
 
 function isPinnedEntry(situation: Situation, { name, addon }: Named, entry: Entry): boolean {
@@ -45,8 +61,12 @@ export function forgetDeleted(draft: Draft, key: ObjectKey): void {
 
 /** Drops the record of a removed add-on once it has no objects, and no kept revision of the set has it. */
 export function forgetRemoved(draft: Draft, { name, addon }: Named): void {
-  if (addon.source === undefined && hasExpired(draft.situation, { name, addon }) && !hasObjects(draft, name))
-    draft.putAddon(name, undefined);
+  if (addon.source !== undefined || hasHookObjects(addon)) return;
+  if (hasExpired(draft.situation, { name, addon }) && !hasObjects(draft, name)) draft.putAddon(name, undefined);
+}
+
+function hasHookObjects({ hookObjects = [], attempt }: Addon): boolean {
+  return hookObjects.length > 0 || (attempt !== undefined && attempt.status !== "cleared");
 }
 
 function hasExpired(situation: Situation, { name, addon }: Named): boolean {

@@ -1,6 +1,18 @@
 // The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
 import type { Digest, Uid } from "../../../object/index.ts";
-import type { Addon, AddonName, Failure, Hook, Manifests, Member, ObjectKey, Render, Settings, Source, State } from "./state.ts";
+import type {
+  Addon,
+  AddonName,
+  Failure,
+  Hook,
+  Manifests,
+  Member,
+  ObjectKey,
+  Render,
+  Settings,
+  Source,
+  State,
+} from "./state.ts";
 
 /** Everything that a decision may depend on. */
 export interface Situation {
@@ -12,6 +24,8 @@ export interface Situation {
   readonly merge: (render: Render, overrides: Digest, settings: Pick<Settings, "mode" | "folder">) => Manifests;
   /** Whether two add-ons declare an object alike, although the digests differ. Default: never. */
   readonly areAlike?: (a: Member, b: Member) => boolean;
+  /** The add-on that a name in `after` means. Default: the name itself. */
+  readonly nameOf?: (text: string) => AddonName;
   readonly limits: Limits;
 }
 
@@ -29,12 +43,8 @@ export interface Requests {
   readonly allowed: ReadonlySet<Digest>;
   /** The time of each add-on's last `keelson refresh`. */
   readonly refresh: ReadonlyMap<AddonName, number>;
-  /** The input for which each add-on's take-over was accepted. */
-  readonly adopted: ReadonlyMap<AddonName, Digest>;
   /** See `confirmationOf`. */
   readonly confirmed: Pick<ReadonlySet<string>, "has">;
-  /** A generation whose files are to be accepted again, so that they overwrite `unsavedWrites`. */
-  readonly acceptAgain?: number | undefined;
 }
 
 /** What the leader's watches and timers know about the cluster. No method makes a request. */
@@ -52,14 +62,18 @@ export interface ClusterView {
   isReady(key: ObjectKey): boolean;
   /** Whether one of the prune rules about the cluster keeps a removed object. */
   isHeld(key: ObjectKey): boolean;
-  /** The stamp of an object that was last written while the state could not be: see `unsavedWrites`. */
+  /** The stamp of an object that was last written while the state could not be: see `unsavedMembers`. */
   stampOn(key: ObjectKey): string | undefined;
   /** The objects that have a package's label. */
   labelledAs(name: AddonName): Iterable<ObjectKey>;
   /** The hook Job of each add-on, also of one that the state does not know. */
   readonly jobs: ReadonlyMap<AddonName, HookJob>;
-  /** The verdict of the timers and Pod rules on the version that became active in this revision. */
-  healthOf(name: AddonName, revision: number): "healthy" | "failed" | "unknown";
+  /**
+   * The verdict of the timers and Pod rules on the version that became active in this revision.
+   * - `revoked`: it was healthy, but has broken soon afterwards.
+   * - `lapsed`: no earlier version is worth returning to any more.
+   */
+  healthOf(name: AddonName, revision: number): "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
   /** Why that version has failed. */
   failureOf?(name: AddonName): Failure | undefined;
   /** The digest of the served APIs. */
@@ -94,6 +108,7 @@ export interface Files {
   readonly content?: Digest | undefined;
   readonly source?: string | undefined;
   readonly mounts?: readonly string[] | undefined;
+  readonly suspects?: readonly string[] | undefined;
   /** Accept it even if it has no add-on, because an override has disabled the last one or a user has confirmed that. */
   readonly isEmptyMeant?: boolean | undefined;
   /** For a plain add-on with an error, `plain` has its readable objects. */
@@ -126,7 +141,7 @@ export function named({ addons }: State, name: AddonName | undefined): Named | u
 }
 
 /** The revision to which a user has pinned an add-on. */
-export function pinOf({ requests }: Situation, name: AddonName): number | undefined {
+export function pinOf({ requests }: Pick<Situation, "requests">, name: AddonName): number | undefined {
   return requests.pins.get(name) ?? requests.setPin;
 }
 

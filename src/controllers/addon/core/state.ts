@@ -19,6 +19,11 @@ export interface State {
   readonly source?: string | undefined;
   /** The folders of the source that have been mount points. */
   readonly mounts?: readonly string[] | undefined;
+  /**
+   * The faults of the source that hide no known object, such as a new empty file, each with the generation in which it began.
+   * An object that was removed then or before may have moved there.
+   */
+  readonly suspects?: Readonly<Record<string, number>> | undefined;
   /** A leader has found its source missing or empty since it was accepted. */
   readonly isEmptied?: boolean | undefined;
   /** The removals up to this generation need a confirmation, because the source was empty before it, or another one. */
@@ -153,6 +158,8 @@ export interface Member {
   readonly values?: Digest | undefined;
   /** They were copied from the live object with this uid. */
   readonly inheritedFrom?: Uid | undefined;
+  /** It is from a chart's `crds/`, so any other declaration of the object takes precedence. */
+  readonly isYielding?: boolean | undefined;
   /** An error in the files hides it. It stays in the version, and is neither written nor deleted. */
   readonly isUnread?: boolean | undefined;
   readonly isEnsureExists?: boolean | undefined;

@@ -1,8 +1,8 @@
 // What a package has to do about objects that exist before it runs them.
 import { everyMember, someMember } from "./manifests.ts";
 import type { Claim } from "./ownership.ts";
-import { exists, type Situation } from "./situation.ts";
-import { activeOf, type Member, type ObjectKey, type Render, renderOf } from "./state.ts";
+import type { Situation } from "./situation.ts";
+import { activeOf, type Member, type ObjectKey, renderOf } from "./state.ts";
 import { isInSync } from "./wanted.ts";
 
 /** The objects that change their owner, and whose live generated values the render has to take first. */
@@ -35,27 +35,4 @@ function mayHaveRun({ addon }: Claim): boolean {
 
 function isInstallation({ addon }: Claim): boolean {
   return activeOf(addon).render === undefined;
-}
-
-/** Whether an installation would run hooks on, or generate values for, objects from elsewhere, and no user has accepted that. */
-export function needsAdoption(situation: Situation, claim: Claim): boolean {
-  const { name, addon, version } = claim;
-  const render = renderOf(addon, version.render);
-  if (render === undefined || !isInstallation(claim) || situation.requests.adopted.get(name) === render.input)
-    return false;
-  if (!hasSideEffects(render) || everyMember(version.manifests, (key, member) => isInSync(situation, key, member)))
-    return false;
-  return someMember(version.manifests, (key, member) => isForeign(situation, key, member));
-}
-
-function hasSideEffects({ hooks, hooksDone, manifests }: Render): boolean {
-  return (
-    hooks.pre + hooks.post > hooksDone.pre + hooksDone.post ||
-    someMember(manifests, (_, { isGenerated }) => isGenerated === true)
-  );
-}
-
-/** CRDs, Namespaces and volumes are commonly left behind or shared, so they say nothing about an earlier installation. */
-function isForeign(situation: Situation, key: ObjectKey, { role }: Member): boolean {
-  return (role === "workload" || role === "other") && exists(situation, key) && !situation.state.inventory.has(key);
 }

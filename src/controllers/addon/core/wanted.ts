@@ -22,7 +22,7 @@ import {
 /** The version of the accepted files. Undefined while a package has an error, or no render fits. */
 export function wantedOf(situation: Situation, subject: Named): Version | undefined {
   const { source, settings } = subject.addon;
-  if (source === undefined) return NO_VERSION;
+  if (source === undefined || source.plain?.members.size === 0) return NO_VERSION;
   if (source.plain !== undefined)
     return { id: source.plain.digest, content: source.plain.digest, manifests: source.plain };
   if (source.input === undefined) return undefined;
@@ -140,7 +140,10 @@ export function isReady(situation: Situation, name: AddonName): boolean {
 
 /** Whether something that is `after` these add-ons must wait. While files are changing, an edit of theirs may yet arrive. */
 export function awaitsDependency(situation: Situation, after: readonly AddonName[] = []): boolean {
-  return after.length > 0 && (isChanging(situation) || !after.every((name) => isReady(situation, name)));
+  return (
+    after.length > 0 &&
+    (isChanging(situation) || !after.every((name) => isReady(situation, situation.nameOf?.(name) ?? name)))
+  );
 }
 
 /** Whether an add-on's files name an object, even if they cannot be read or are not rendered. */

@@ -31,6 +31,8 @@ export interface SetView {
 
   /** What happens next to an add-on, and why. Undefined if the state has no such add-on. */
   choiceOf(addon: string): Choice | undefined;
+  /** For a plan: why the dry run of an object was refused. */
+  refusalOf(key: string): string | undefined;
   /** An add-on's part of the inventory, with its removed objects. */
   itemsOf(addon: string): readonly (readonly [key: string, item: Item])[];
   /** The manifest of a member, with the line that it has in this node's files if they declare it. */

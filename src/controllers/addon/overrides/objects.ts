@@ -64,6 +64,26 @@ export function overrideObjects(
   return { ...snapshot, objects, problems, warnings: [...snapshot.warnings, ...warnings] };
 }
 
+/** An object after its overrides: merged, left as it is because of an error, or undefined because it is disabled. */
+export type Overridden = { readonly manifest: ManifestObject; readonly error?: string } | undefined;
+
+/** Merges overrides into each object. `used` are the overrides that have a target. */
+export function overrideEach(
+  objects: readonly ManifestObject[],
+  overrides: readonly Override[],
+  defaultNamespace: string,
+): { readonly results: readonly Overridden[]; readonly used: ReadonlySet<Override> } {
+  const context = { defaultNamespace, isPartial: true, hidden: [] };
+  const { byTarget, ambiguous } = findTargets({ objects, problems: [] }, overrides, context);
+  const results = objects.map((manifest): Overridden => {
+    const [given = [], error] = [byTarget.get(manifest), ambiguous.get(manifest)];
+    if (error === undefined && isDisabledBy(given)) return undefined;
+    const result = error ?? mergeObject(manifest, mergedOf(given));
+    return "message" in result ? { manifest, error: result.message } : result;
+  });
+  return { results, used: new Set([...byTarget.values()].flat()) };
+}
+
 /**
  * Returns an error if an override for the object was just added to an invalid file (see `ReadOverrides.doubted`). The error
  * keeps the object from being applied. A package's objects need no error, because the package is not rendered again until
@@ -82,7 +102,7 @@ interface Targets {
 }
 
 function findTargets(
-  { objects, problems }: ManifestSnapshot,
+  { objects, problems }: Pick<ManifestSnapshot, "objects" | "problems">,
   overrides: readonly Override[],
   { defaultNamespace, isPartial, hidden }: ObjectsContext,
 ): Targets {

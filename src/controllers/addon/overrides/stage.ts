@@ -15,6 +15,7 @@ import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from
 import { type MergeCache, overrideObjects } from "./objects.ts";
 import { isForAddon, kindAndName, type Override, overrideProblem } from "./override.ts";
 import { parseOverrides } from "./parse.ts";
+import { type StoredText, storedText } from "./stored.ts";
 
 /** The dependencies of an {@link OverrideStage}. */
 export interface OverrideStagePorts {
@@ -52,6 +53,7 @@ interface Overridden {
   readonly snapshot: ManifestSnapshot;
   /** See {@link digestOfPatches}. */
   readonly digest: Digest | undefined;
+  readonly stored: StoredText | undefined;
   /** Whether an override has disabled an add-on or an object. */
   readonly hasDisabled: boolean;
   /** The add-ons that have an override from a file with an error. */
@@ -91,8 +93,6 @@ export class OverrideStage {
   #storedDigest: string | undefined;
   /** The digests of the stored overrides: see {@link withDigestOf}. */
   #patchDigests: readonly Digest[] = [];
-  /** The overrides that were last read from the cluster. */
-  #loaded: ReadOverrides["overrides"] | undefined;
   #isLoaded = false;
   #loadError: string | undefined;
   #saveError: string | undefined;
@@ -236,20 +236,20 @@ export class OverrideStage {
       stale: staleAddons(read, merged),
       held: held && { digest: held.digest, reason: held.reason },
       digest: digestOfPatches(read.overrides),
+      stored: storedText(read.overrides),
       hasDisabled: disabled.size > 0 || merged.objects.length < plain.objects.length,
     };
   }
 
   /**
    * Applies overrides to objects that do not come from the add-on directory. Omits objects that are disabled or fail to
-   * merge. `stored` selects the overrides that were last read from the cluster, if any were.
+   * merge.
    */
-  mergeInto(objects: readonly ManifestObject[], which: "active" | "stored" = "active"): readonly ManifestObject[] {
+  mergeInto(objects: readonly ManifestObject[]): readonly ManifestObject[] {
     if (this.#taken === undefined) return objects;
     const { addons, read } = this.#taken;
-    const overrides = (which === "stored" ? this.#loaded : undefined) ?? read.overrides;
     const context = { defaultNamespace: this.#ports.defaultNamespace, isPartial: true, hidden: [] };
-    return overrideObjects({ ...addons.files, objects }, overrides, context).objects;
+    return overrideObjects({ ...addons.files, objects }, read.overrides, context).objects;
   }
 
   /** Stores the active files if they have changed. Never rejects: see {@link storeError}. */
@@ -347,7 +347,6 @@ export class OverrideStage {
       // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (this.#saveError !== undefined) return;
       this.#lastGood = { files: parsed, mounts: stored.mounts };
-      this.#loaded = files.flatMap(([, file]) => file.overrides);
       this.#generation = stored.generation ?? "";
       this.#environment = stored.environment ?? [];
       this.#emptied = stored.emptied ?? [];

@@ -1,4 +1,5 @@
 // The manifests and overrides that the state refers to. They are stored in immutable packs: one for all that an update adds.
+import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../errors/index.ts";
 import { manifestOfBody, type PackRef, packLines, type SecretStore } from "../../../history/index.ts";
 import { type ManifestObject, type PackageRef, withPackage } from "../../../manifest/index.ts";
@@ -24,12 +25,12 @@ interface Head extends Pick<ManifestObject, "digest" | "origin" | "initial" | "h
 
 /** Stores manifests by content, and caches those that are in use. */
 export class Bodies {
-  readonly #secrets: SecretStore;
+  readonly #secrets: () => SecretStore;
   readonly #cache: Map<string, Content> = new Map();
   #packs: readonly BodyPack[] = [];
-  #packOf: ReadonlyMap<string, BodyPack> = new Map();
+  readonly #packOf: Map<string, BodyPack> = new Map();
 
-  constructor(secrets: SecretStore) {
+  constructor(secrets: () => SecretStore) {
     this.#secrets = secrets;
   }
 
@@ -45,9 +46,15 @@ export class Bodies {
 
   /** A member's manifest, if it was added or loaded. */
   get(member: Member | undefined): ManifestObject | undefined {
-    const found = member && this.#cache.get(bodyKeyOf(member));
-    if (member === undefined || typeof found !== "object") return undefined;
+    const found = member && this.getAsStored(member);
+    if (member === undefined || found === undefined) return undefined;
     return found.origin.file === member.file ? found : { ...found, origin: { ...found.origin, file: member.file } };
+  }
+
+  /** Like {@link get}, but the manifest may name another file that declared it. */
+  getAsStored(member: Member): ManifestObject | undefined {
+    const found = this.#cache.get(bodyKeyOf(member));
+    return typeof found === "object" ? found : undefined;
   }
 
   getText(key: string): string | undefined {
@@ -70,8 +77,8 @@ export class Bodies {
     const missing = new Set([...keys].filter((key) => !this.#cache.has(key)));
     const packs = new Set([...missing].flatMap((key) => this.#packOf.get(key) ?? []));
     const read = async (pack: BodyPack): Promise<void> => {
-      const lines = await this.#secrets.readLines(pack, signal);
-      for (let at = 0; at + 1 < lines.length; at += 2) {
+      const lines = await this.#secrets().readLines(pack, signal);
+      for (let at = 1; at + 1 < lines.length; at += 2) {
         const head = JSON.parse(lines[at] ?? "") as Head;
         if (missing.has(head.key)) this.#cache.set(head.key, contentOf(head, lines[at + 1] ?? ""));
       }
@@ -81,19 +88,19 @@ export class Bodies {
     if (lost !== undefined) throw new KeelsonError("Unreadable", `the stored manifest ${lost} is missing`);
   }
 
-  /** Whether the content is in memory. */
+  /** Whether the content is in memory or in a pack. */
   has(key: string): boolean {
-    return this.#cache.has(key);
+    return this.#cache.has(key) || this.#packOf.has(key);
   }
 
-  /** Frees the stored content that is not in use. */
-  retain(isUsed: (key: string) => boolean): void {
-    for (const key of this.#cache.keys()) if (this.#packOf.has(key) && !isUsed(key)) this.#cache.delete(key);
+  /** The number of manifests in memory. */
+  get size(): number {
+    return this.#cache.size;
   }
 
-  /** Frees content even if it is not stored. */
-  drop(keys: Iterable<string>): void {
-    for (const key of keys) if (!this.#packOf.has(key)) this.#cache.delete(key);
+  /** Frees all other content. */
+  retain(keys: ReadonlySet<string>): void {
+    for (const key of this.#cache.keys()) if (!keys.has(key)) this.#cache.delete(key);
   }
 
   /** The packs of the state that was last read or written. */
@@ -102,15 +109,19 @@ export class Bodies {
   }
 
   set packs(packs: readonly BodyPack[]) {
-    if (packs === this.#packs) return;
+    const isExtended = this.#packs.every((pack, at) => packs[at] === pack);
+    if (!isExtended) this.#packOf.clear();
+    for (const pack of packs.slice(isExtended ? this.#packs.length : 0))
+      for (const key of pack.keys) this.#packOf.set(key, pack);
     this.#packs = packs;
-    this.#packOf = new Map(packs.flatMap((pack) => pack.keys.map((key) => [key, pack] as const)));
   }
 
   /** Writes the content that no pack has yet. Returns the new packs. */
   async write(keys: Iterable<string>, signal: AbortSignal): Promise<readonly BodyPack[]> {
-    const missing = [...new Set(keys)].filter((key) => !this.#packOf.has(key));
-    return this.#write(missing, signal);
+    return this.#write(
+      [...new Set(keys)].filter((key) => !this.#packOf.has(key)),
+      signal,
+    );
   }
 
   /** The packs that have all content in `needed`, and little else. Writes new ones where that frees or joins old ones. */
@@ -139,7 +150,12 @@ export class Bodies {
     }
     const packs: BodyPack[] = [];
     for (const group of groups) {
-      const pack = await this.#secrets.writePack(await packLines(group.lines), { kind: "state" }, signal);
+      // The first line makes the name unique, so that no former leader deletes the pack as its own obsolete one.
+      const pack = await this.#secrets().writePack(
+        await packLines([randomUUID(), ...group.lines]),
+        { kind: "state" },
+        signal,
+      );
       packs.push({ ...pack, keys: group.keys });
     }
     return packs;

@@ -5,38 +5,46 @@ import * as v from "valibot";
 import { KeelsonError } from "../../../errors/index.ts";
 import { sha256 } from "../../../object/index.ts";
 import { type Addon, EMPTY_STATE, type Manifests, type State } from "../core/index.ts";
-import { addonSchema, COUNTERS, ITEM, MANIFESTS } from "./schema.ts";
+import type { BodyPack } from "./bodies.ts";
+import { addonSchema, BODY_PACK, COUNTERS, DETAILS, ITEM, MANIFESTS, NOTE } from "./schema.ts";
 
-const PARTS = ["counters", "rejected", "manifests", "addon", "item"] as const;
+const PARTS = ["counters", "rejected", "manifests", "details", "addon", "item", "note", "pack"] as const;
 type Part = (typeof PARTS)[number];
 
-const LINE = v.pipe(v.string(), v.parseJson(), v.tuple([v.picklist(PARTS), v.string(), v.unknown()]));
+/** The id of each set of manifests and of each render's details that the stored lines have. Records refer to them by id. */
+export type SharedIds = Map<object, string>;
 
-/** The id of each set of manifests that the stored lines have. */
-export type ManifestIds = Map<Manifests, string>;
+/** A state, with the packs that have its manifests. */
+export interface Snapshot {
+  readonly state: State;
+  readonly packs: readonly BodyPack[];
+}
 
 /**
  * The lines that turn `before` into `after`. Records and items are compared by identity, as the core keeps those that it
- * does not change. Adds the manifests that it writes to `ids`.
+ * does not change. Adds what it writes to `ids`.
  */
-export function changesBetween(before: State, after: State, ids: ManifestIds): readonly string[] {
-  const { format: _, addons, inventory, rejected, ...counters } = after;
-  const lines = [line("counters", "", counters)];
-  const idOf = (manifests: Manifests): string => {
-    const known = ids.get(manifests);
+export function changesBetween(before: Snapshot, after: Snapshot, ids: SharedIds): readonly string[] {
+  const { format: _, addons, inventory, rejected, notes, ...counters } = after.state;
+  const [lines, written] = [[line("counters", "", counters)], new Set<string>()];
+  const idOf = (shared: object): string => {
+    const known = ids.get(shared);
     if (known !== undefined) return known;
-    const value = { digest: manifests.digest, members: [...manifests.members] };
+    const value = "members" in shared ? { ...shared, members: [...(shared as Manifests).members] } : shared;
     const id = sha256(JSON.stringify(value)).slice(0, 20);
-    ids.set(manifests, id);
-    lines.push(line("manifests", id, value));
+    ids.set(shared, id);
+    if (!written.has(id)) lines.push(line("members" in shared ? "manifests" : "details", id, value));
+    written.add(id);
     return id;
   };
-  if (rejected !== before.rejected) lines.push(line("rejected", "", rejected));
-  for (const [name, addon] of changedIn(before.addons, addons)) {
+  if (rejected !== before.state.rejected) lines.push(line("rejected", "", rejected));
+  for (const [name, addon] of changedIn(before.state.addons, addons)) {
     const record = addon && recordOf(addon, idOf);
     lines.push(line("addon", name, record));
   }
-  for (const [key, item] of changedIn(before.inventory, inventory)) lines.push(line("item", key, item));
+  for (const [key, item] of changedIn(before.state.inventory, inventory)) lines.push(line("item", key, item));
+  for (const [revision, note] of changedIn(before.state.notes, notes)) lines.push(line("note", `${revision}`, note));
+  for (const pack of after.packs) if (!before.packs.includes(pack)) lines.push(line("pack", pack.name, pack));
   return lines;
 }
 
@@ -44,21 +52,22 @@ function line(part: Part, name: string, value: unknown): string {
   return JSON.stringify([part, name, value ?? null]);
 }
 
-function* changedIn<T>(
-  before: ReadonlyMap<string, T>,
-  after: ReadonlyMap<string, T>,
-): Iterable<[string, T | undefined]> {
+function* changedIn<K, T>(before: ReadonlyMap<K, T>, after: ReadonlyMap<K, T>): Iterable<[K, T | undefined]> {
   if (before === after) return;
   for (const name of before.keys()) if (!after.has(name)) yield [name, undefined];
   for (const [name, value] of after) if (before.get(name) !== value) yield [name, value];
 }
 
-function recordOf({ source, renders, history, ...rest }: Addon, idOf: (manifests: Manifests) => string): unknown {
+function recordOf({ source, renders, history, ...rest }: Addon, idOf: (shared: object) => string): unknown {
   const { plain, mentions = [], protects = [] } = source ?? {};
   return {
     ...rest,
     source: source && { ...source, plain: plain && idOf(plain), mentions: [...mentions], protects: [...protects] },
-    renders: renders.map((render) => ({ ...render, manifests: idOf(render.manifests) })),
+    renders: renders.map(({ manifests, details, ...render }) => ({
+      ...render,
+      manifests: idOf(manifests),
+      details: details && idOf(details),
+    })),
     history: history.map(({ version, ...entry }) => ({
       ...entry,
       version: { ...version, manifests: idOf(version.manifests) },
@@ -66,12 +75,14 @@ function recordOf({ source, renders, history, ...rest }: Addon, idOf: (manifests
   };
 }
 
+const LINE = v.pipe(v.string(), v.parseJson(), v.tuple([v.picklist(PARTS), v.string(), v.unknown()]));
+
 /**
- * The state after these lines. Adds the manifests that it has to `ids`.
+ * The state after these lines. Adds what its records refer to to `ids`.
  *
  * @throws KeelsonError Unreadable
  */
-export function stateAfter(lines: Iterable<string>, ids: ManifestIds): State {
+export function stateAfter(lines: Iterable<string>, ids: SharedIds): Snapshot {
   const values = new Map(PARTS.map((part) => [part, new Map<string, unknown>()]));
   for (const text of lines) {
     const [part, name, value] = parse(LINE, text, "a line");
@@ -80,15 +91,19 @@ export function stateAfter(lines: Iterable<string>, ids: ManifestIds): State {
   }
   const read = <T>(part: Part, schema: v.GenericSchema<unknown, T>): Map<string, T> =>
     new Map([...(values.get(part) ?? [])].map(([name, value]) => [name, parse(schema, value, `${part} ${name}`)]));
-  const manifests = read("manifests", MANIFESTS);
-  const addons = read(
-    "addon",
-    addonSchema((id) => manifests.get(id)),
-  );
-  for (const [id, each] of manifests) ids.set(each, id);
+  const [manifests, details] = [read("manifests", MANIFESTS), read("details", DETAILS)];
+  for (const [id, each] of [...manifests, ...details]) ids.set(each, id);
   const counters = parse(COUNTERS, values.get("counters")?.get(""), "counters");
-  const rejected = read("rejected", v.array(v.string())).get("") ?? EMPTY_STATE.rejected;
-  return { format: 2, ...counters, digest: counters.digest, addons, inventory: read("item", ITEM), rejected };
+  const state: State = {
+    format: 2,
+    ...counters,
+    digest: counters.digest,
+    addons: read("addon", addonSchema(manifests, details)),
+    inventory: read("item", ITEM),
+    rejected: read("rejected", v.array(v.string())).get("") ?? EMPTY_STATE.rejected,
+    notes: new Map([...read("note", NOTE)].map(([revision, note]) => [Number(revision), note])),
+  };
+  return { state, packs: [...read("pack", BODY_PACK).values()] };
 }
 
 function parse<T>(schema: v.GenericSchema<unknown, T>, value: unknown, what: string): T {

@@ -1,6 +1,10 @@
 // The stored form of each part of the state. Maps and sets are lists, and a record names its manifests by id.
+//
+// The schemas check the fields without which a decision would be wrong. Optional ones pass as they are.
 import * as v from "valibot";
-import type { Addon, Item, Manifests } from "../core/index.ts";
+import type { RenderDetails, RevisionNote } from "../../../history/index.ts";
+import type { Addon, Item, Manifests, State } from "../core/index.ts";
+import type { BodyPack } from "./bodies.ts";
 
 const COUNT = v.pipe(v.number(), v.integer(), v.minValue(0));
 const TEXTS = v.array(v.string());
@@ -8,21 +12,17 @@ const KEYS = v.pipe(
   TEXTS,
   v.transform((keys) => new Set(keys)),
 );
-const FLAG = v.optional(v.boolean());
-const HOOKS = v.object(v.entriesFromList(["pre", "post", "pre-delete", "post-delete"], COUNT));
+const PHASES = ["pre", "post", "pre-delete", "post-delete"] as const;
+const HOOKS = v.object(v.entriesFromList(PHASES, COUNT));
 
-const MEMBER = v.object({
+const MEMBER = v.looseObject({
   digest: v.string(),
   file: v.string(),
   role: v.picklist(["workload", "crd", "namespace", "volume", "other"]),
-  isGenerated: FLAG,
-  isEnsureExists: FLAG,
-  after: v.optional(TEXTS),
-  error: v.optional(v.string()),
 });
 
 /** @internal */
-export const MANIFESTS: v.GenericSchema<unknown, Manifests> = v.object({
+export const MANIFESTS: v.GenericSchema<unknown, Manifests> = v.looseObject({
   digest: v.string(),
   members: v.pipe(
     v.array(v.tuple([v.string(), MEMBER])),
@@ -31,88 +31,86 @@ export const MANIFESTS: v.GenericSchema<unknown, Manifests> = v.object({
 });
 
 /** @internal */
+export const DETAILS: v.GenericSchema<unknown, RenderDetails> = v.looseObject(
+  v.entriesFromList(["folder", "input", "namespace"], v.string()),
+);
+
+/** @internal */
+export const NOTE: v.GenericSchema<unknown, RevisionNote> = v.looseObject(
+  v.entriesFromList(["time", "cause", "instance"], v.string()),
+);
+
+/** @internal */
+export const BODY_PACK: v.GenericSchema<unknown, BodyPack> = v.object({ name: v.string(), chunks: COUNT, keys: TEXTS });
+
+/** @internal */
 export const ITEM: v.GenericSchema<unknown, Item> = v.pipe(
-  v.object({
+  v.looseObject({
     addon: v.string(),
     member: v.optional(MEMBER),
     since: COUNT,
     wasCreated: v.boolean(),
-    hasMoved: FLAG,
-    isProtected: FLAG,
     removal: v.optional(
-      v.object({ revision: COUNT, generation: COUNT, cause: v.picklist(["files", "unmanaged", "apis"]) }),
+      v.looseObject({ revision: COUNT, generation: COUNT, cause: v.picklist(["files", "unmanaged", "apis"]) }),
     ),
   }),
   v.transform((item) => ({ ...item, member: item.member })),
 );
 
+function byId<T>(all: ReadonlyMap<string, T>): v.GenericSchema<unknown, T> {
+  return v.pipe(
+    v.string(),
+    v.transform((id) => all.get(id)),
+    v.custom<T>((found) => found !== undefined, "it refers to a missing part"),
+  );
+}
+
 /**
- * The schema of an add-on's record. `find` returns the manifests with an id.
+ * The schema of an add-on's record, given the manifests and details by id.
  *
  * @internal
  */
-export function addonSchema(find: (id: string) => Manifests | undefined): v.GenericSchema<unknown, Addon> {
-  const manifests = v.pipe(
-    v.string(),
-    v.transform(find),
-    v.custom<Manifests>((found) => found !== undefined, "its manifests are missing"),
-  );
-  const source = v.object({
+export function addonSchema(
+  allManifests: ReadonlyMap<string, Manifests>,
+  allDetails: ReadonlyMap<string, RenderDetails>,
+): v.GenericSchema<unknown, Addon> {
+  const manifests = byId(allManifests);
+  const source = v.looseObject({
     digest: v.string(),
-    input: v.optional(v.string()),
     plain: v.optional(manifests),
     overrides: v.string(),
-    error: v.optional(v.string()),
     mentions: KEYS,
     protects: KEYS,
   });
-  const render = v.object({
+  const render = v.looseObject({
     id: COUNT,
     input: v.string(),
     manifests,
     isUpgrade: v.boolean(),
     hooks: HOOKS,
     hooksDone: HOOKS,
-    refresh: v.optional(v.number()),
-    apis: v.optional(v.string()),
-    isForApis: FLAG,
+    details: v.optional(byId(allDetails)),
   });
-  const entry = v.object({
+  const entry = v.looseObject({
     revision: COUNT,
-    until: v.optional(COUNT),
-    version: v.object({ id: v.string(), content: v.string(), render: v.optional(COUNT), isDeferred: FLAG, manifests }),
-    restores: v.optional(COUNT),
-    wasApplied: FLAG,
-    wasHealthy: FLAG,
+    version: v.looseObject({ id: v.string(), content: v.string(), manifests }),
   });
   const mode = v.picklist(["Reconcile", "EnsureExists", "Unmanaged"]);
-  return v.object({
+  return v.looseObject({
     source: v.optional(source),
-    settings: v.object({ mode, skipsHooks: v.boolean(), rollsBack: v.boolean(), after: TEXTS }),
-    firstEdit: v.optional(COUNT),
+    settings: v.looseObject({ mode, skipsHooks: v.boolean(), rollsBack: v.boolean(), after: TEXTS }),
     lastEdit: COUNT,
     renders: v.array(render),
-    next: v.optional(COUNT),
     history: v.array(entry),
-    firstRevision: v.optional(COUNT),
-    isUninstalled: FLAG,
-    isBehindFiles: FLAG,
-    refreshed: v.optional(v.number()),
   });
 }
 
 /** The rest of the state. */
-export interface Counters {
-  readonly generation: number;
-  readonly digest?: string | undefined;
-  readonly settled: number;
-  readonly revision: number;
-  readonly revisedIn: number;
-  readonly lastRender: number;
-}
+export type Counters = Pick<State, "generation" | "settled" | "revision" | "revisedIn" | "lastRender"> &
+  Partial<Pick<State, "digest">>;
 
 /** @internal */
-export const COUNTERS: v.GenericSchema<unknown, Counters> = v.object({
+export const COUNTERS: v.GenericSchema<unknown, Counters> = v.looseObject({
   ...v.entriesFromList(["generation", "settled", "revision", "revisedIn", "lastRender"], COUNT),
   digest: v.optional(v.string()),
 });

@@ -2,18 +2,22 @@
 // the chain. Writing that key, with the ConfigMap's resourceVersion as the precondition, is what makes an update count.
 import { randomUUID } from "node:crypto";
 import * as v from "valibot";
+import { type Clock, linkedController } from "../../../async/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import { type PackRef, packLines, SecretStore } from "../../../history/index.ts";
-import type { KubeClient } from "../../../kube/index.ts";
+import { chunkName, type PackRef, packLines, packSelector, SECRETS, SecretStore } from "../../../history/index.ts";
+import { type KubeClient, Reflector, type ReflectorEvent } from "../../../kube/index.ts";
 import { asRestored, EMPTY_STATE, type State } from "../core/index.ts";
 import { namesOf, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "../state/own-config-map.ts";
-import { changesBetween, type ManifestIds, stateAfter } from "./changes.ts";
+import { Bodies } from "./bodies.ts";
+import { changesBetween, type SharedIds, type Snapshot, stateAfter } from "./changes.ts";
+import { keysIn, withoutLost } from "./references.ts";
 
-const HEAD_KEY = "life-cycle.json";
+/** The key of the status ConfigMap that lists the chain. */
+export const HEAD_KEY = "life-cycle.json";
 
 /** A longer chain is replaced by one pack. A new leader reads each pack with one request. */
-const MAX_PACKS = 32;
+const MAX_CHAIN = 16;
 
 /** How often to try again if another writer has changed a different part of the ConfigMap, or has replaced the chain. */
 const ATTEMPTS = 5;
@@ -23,42 +27,65 @@ const HEAD = v.object({
   format: v.literal(EMPTY_STATE.format),
   /** The ConfigMap's uid. A restore from a backup gives it another one. */
   uid: v.string(),
+  namespace: v.string(),
   packs: v.pipe(v.array(v.object({ name: v.string(), chunks: v.number() })), v.nonEmpty()),
 });
 
 /** The state that this store has last read or written. */
-interface Known {
-  readonly state: State;
-  readonly packs: readonly PackRef[];
-  readonly ids: ManifestIds;
+interface Known extends Snapshot {
+  readonly chain: readonly PackRef[];
+  readonly ids: SharedIds;
   readonly configMap: OwnConfigMap | undefined;
 }
 
 /** Reads and writes the state of one set. Calls must not overlap. */
 export class StateStore {
+  /** The manifests that the state refers to. */
+  readonly bodies: Bodies;
   readonly #client: KubeClient;
+  readonly #set: string;
   readonly #name: string;
-  readonly #secrets: SecretStore;
+  readonly #defaultNamespace: string;
+  #namespace: string;
   #known: Known | undefined;
 
-  constructor(client: KubeClient, set: string) {
+  /** @param namespace where the Secrets of a new state go. An existing state stays where it is. */
+  constructor(client: KubeClient, set: string, namespace: string = SYSTEM_NAMESPACE) {
     this.#client = client;
+    this.#set = set;
     this.#name = namesOf(set).statusConfigMap;
-    this.#secrets = new SecretStore({ client, set, namespace: SYSTEM_NAMESPACE });
+    [this.#defaultNamespace, this.#namespace] = [namespace, namespace];
+    this.bodies = new Bodies(() => this.#secrets);
+  }
+
+  /** The namespace of the state's Secrets. */
+  get namespace(): string {
+    return this.#namespace;
+  }
+
+  get #secrets(): SecretStore {
+    return new SecretStore({ client: this.#client, set: this.#set, namespace: this.#namespace });
   }
 
   /**
    * Reads the state. Undefined if there is none. One from a backup is marked with `asRestored`.
    *
+   * @param status the status ConfigMap, if the caller has just read it
+   *
    * @throws KeelsonError Unreadable if it is damaged or has a later format. {@link save} then refuses too.
    */
-  async load(signal: AbortSignal): Promise<State | undefined> {
-    this.#known = undefined;
-    let configMap = await readOwn(this.#client, this.#name, signal);
+  async load(
+    signal: AbortSignal,
+    status?: { readonly configMap: OwnConfigMap | undefined },
+  ): Promise<State | undefined> {
+    let configMap = status === undefined ? await readOwn(this.#client, this.#name, signal) : status.configMap;
+    if (this.isCurrent(configMap) && this.#known !== undefined) this.#known = { ...this.#known, configMap };
+    else this.#known = undefined;
     for (let attempt = 1; ; attempt++) {
       try {
-        this.#known = await this.#read(configMap, signal);
-        return headOf(configMap) === undefined ? undefined : this.#known.state;
+        this.#known ??= await this.#read(configMap, signal);
+        this.bodies.packs = this.#known.packs;
+        return this.#known.chain.length === 0 ? undefined : this.#known.state;
       } catch (error) {
         if (!isKeelsonError(error, "Unreadable")) throw error;
         // The leader may have replaced the chain, and deleted its packs, while they were being read.
@@ -70,16 +97,26 @@ export class StateStore {
   }
 
   async #read(configMap: OwnConfigMap | undefined, signal: AbortSignal): Promise<Known> {
-    const [text, ids]: [string | undefined, ManifestIds] = [headOf(configMap), new Map()];
-    if (text === undefined) return { state: EMPTY_STATE, packs: [], ids, configMap };
-    const { uid, packs } = parseHead(text);
-    const lines = await Promise.all(packs.map((pack) => this.#secrets.readLines(pack, signal)));
+    const [text, ids]: [string | undefined, SharedIds] = [headOf(configMap), new Map()];
+    const none = { state: EMPTY_STATE, packs: [], chain: [], ids, configMap };
+    this.#namespace = this.#defaultNamespace;
+    if (text === undefined) return none;
+    const { uid, namespace, packs: chain } = parseHead(text);
+    this.#namespace = namespace;
+    const lines = await Promise.all(chain.map((pack) => this.#secrets.readLines(pack, signal))).catch(
+      async (error: unknown) => {
+        // A user may have deleted all Secrets. After a restore of the ConfigMap, they may yet arrive.
+        const mayBeDeleted = isKeelsonError(error, "Unreadable") && uid === configMap?.uid;
+        if (!mayBeDeleted || (await this.#secrets.packSecrets("state", signal)).length > 0) throw error;
+      },
+    );
+    if (lines === undefined) return none;
     // The first line of each pack only makes its name unique.
-    const state = stateAfter(
+    const { state, packs } = stateAfter(
       lines.flatMap((each) => each.slice(1)),
       ids,
     );
-    return { state: uid === configMap?.uid ? state : asRestored(state), packs, ids, configMap };
+    return { state: uid === configMap?.uid ? state : asRestored(state), packs, chain, ids, configMap };
   }
 
   #unreadable(cause: KeelsonError): KeelsonError {
@@ -89,34 +126,96 @@ export class StateStore {
   }
 
   /**
-   * Replaces the state that was last loaded or saved. If that has been deleted meanwhile, all of the new one is written.
+   * Replaces the state that was last loaded or saved, and returns what it has stored. If the earlier state has been deleted
+   * meanwhile, all of the new one is written, apart from the earlier versions whose manifests are lost.
    *
    * @throws KeelsonError Conflict if another instance has written it meanwhile
    */
-  async save(state: State, signal: AbortSignal): Promise<void> {
-    if (state !== this.#known?.state) await this.#write(state, false, signal);
+  async save(state: State, signal: AbortSignal): Promise<State> {
+    const known = this.#requireKnown();
+    if (state === known.state) return state;
+    if (known.chain.length === 0 || known.chain.length >= MAX_CHAIN) return this.#writeWhole(state, signal);
+    const packs = [...this.bodies.packs, ...(await this.bodies.write(keysIn(state, known.state), signal))];
+    return (await this.#append(known, { state, packs }, signal)) ? state : this.#writeWhole(state, signal);
   }
 
-  /** Writes all of the last state again, after one of its Secrets or the ConfigMap was deleted. */
-  async rewrite(signal: AbortSignal): Promise<void> {
-    if (this.#known !== undefined && this.#known.packs.length > 0) await this.#write(this.#known.state, true, signal);
+  /** Writes the last state again if one of its Secrets or the ConfigMap was deleted. Returns what is stored then. */
+  async repair(signal: AbortSignal): Promise<State> {
+    const { state, chain, configMap } = this.#requireKnown();
+    if (chain.length === 0) return state;
+    const [stored, current] = await Promise.all([
+      this.#secrets.packSecrets("state", signal),
+      readOwn(this.#client, this.#name, signal),
+    ]);
+    const isWhole = current?.uid === configMap?.uid && headOf(current) !== undefined;
+    return isWhole && this.secretNames.every((name) => stored.includes(name)) ? state : this.#writeWhole(state, signal);
   }
 
-  async #write(state: State, isWhole: boolean, signal: AbortSignal): Promise<void> {
-    const known = this.#known;
-    if (known === undefined) throw new KeelsonError("Internal", "the state was written before it was read");
-    const base = isWhole || known.packs.length >= MAX_PACKS ? undefined : known;
+  /** The names of the Secrets of the state that was last loaded or saved. */
+  get secretNames(): readonly string[] {
+    return [...(this.#known?.chain ?? []), ...this.bodies.packs].flatMap((pack) => this.#namesOf(pack));
+  }
+
+  /** Calls `onDeleted` when one of those Secrets is deleted, until `signal` fires. Without the permission, it gives up. */
+  async watchDeletions(clock: Clock, onDeleted: () => void, signal: AbortSignal): Promise<void> {
+    const { controller } = linkedController(signal);
+    const onEvent = (event: ReflectorEvent<string>): void => {
+      if (event.kind === "unavailable" && event.error.code === "Forbidden") controller.abort();
+      if (event.kind === "delete" && this.secretNames.includes(event.target.name)) onDeleted();
+    };
+    const selection = {
+      namespace: this.#namespace,
+      labelSelector: packSelector(this.#set, "state"),
+      metadataOnly: true,
+    };
+    const project = (): string => "";
+    await new Reflector({ client: this.#client, clock, resource: SECRETS, ...selection, project, onEvent }).run(
+      controller.signal,
+    );
+  }
+
+  /** Whether this status ConfigMap has the state that was last loaded or saved. */
+  isCurrent(configMap: OwnConfigMap | undefined): boolean {
+    const known = this.#known?.configMap;
+    return this.#known !== undefined && headOf(configMap) === headOf(known) && configMap?.uid === known?.uid;
+  }
+
+  #namesOf({ name, chunks }: PackRef): readonly string[] {
+    return Array.from({ length: chunks }, (_, chunk) => chunkName(this.#set, name, chunk));
+  }
+
+  #requireKnown(): Known {
+    if (this.#known === undefined) throw new KeelsonError("Internal", "the state was written before it was read");
+    return this.#known;
+  }
+
+  async #writeWhole(wanted: State, signal: AbortSignal): Promise<State> {
     // Whoever has written a pack that exists now, and that this update does not list, will fail its precondition.
-    const obsolete =
-      base === undefined || base.packs.length === 0 ? await this.#secrets.packSecrets("state", signal) : [];
-    const ids = new Map(base?.ids);
-    const pack = await packLines([randomUUID(), ...changesBetween(base?.state ?? EMPTY_STATE, state, ids)]);
-    const packs = [...(base?.packs ?? []), await this.#secrets.writePack(pack, { kind: "state" }, signal)];
-    const configMap = await this.#commit(packs, known.configMap, signal);
-    if (configMap === undefined) return this.#write(state, true, signal);
-    this.#known = { state, packs, ids, configMap };
+    const existing = new Set(await this.#secrets.packSecrets("state", signal));
+    const left = this.bodies.packs.filter((pack) => this.#namesOf(pack).every((name) => existing.has(name)));
+    const hasLosses = left.length < this.bodies.packs.length;
+    this.bodies.packs = left;
+    const isComplete = !hasLosses && [...keysIn(wanted)].every((key) => this.bodies.has(key));
+    const state = isComplete ? wanted : withoutLost(wanted, (key) => this.bodies.has(key));
+    const packs = await this.bodies.compact(new Set(keysIn(state)), signal);
+    const empty = { ...this.#requireKnown(), state: EMPTY_STATE, chain: [], packs: [], ids: new Map() };
+    await this.#append(empty, { state, packs }, signal);
+    for (const name of this.secretNames) existing.delete(name);
     // The update has been made, so a failure only leaves Secrets for the next time.
-    for (const name of obsolete) await this.#secrets.delete(name, signal).catch(() => {});
+    await Promise.all([...existing].map((name) => this.#secrets.delete(name, signal).catch(() => {})));
+    return state;
+  }
+
+  /** Adds the changes since `base` to its chain. Returns false if that chain has been deleted. */
+  async #append(base: Known, next: Snapshot, signal: AbortSignal): Promise<boolean> {
+    const ids = new Map(base.ids);
+    const pack = await packLines([randomUUID(), ...changesBetween(base, next, ids)]);
+    const chain = [...base.chain, await this.#secrets.writePack(pack, { kind: "state" }, signal)];
+    const configMap = await this.#commit(chain, this.#known?.configMap, signal);
+    if (configMap === undefined) return false;
+    this.#known = { ...next, chain, ids, configMap };
+    this.bodies.packs = next.packs;
+    return true;
   }
 
   /** Makes the chain the state. Returns undefined if the state has been deleted, so that its earlier packs may be gone too. */
@@ -128,7 +227,7 @@ export class StateStore {
     const write = { manager: this.#secrets.manager, signal };
     for (let [current, attempt] = [seen, 1]; ; attempt++) {
       current ??= await createOwn(this.#client, this.#name, write);
-      const text = JSON.stringify({ format: EMPTY_STATE.format, uid: current.uid, packs });
+      const text = JSON.stringify({ format: EMPTY_STATE.format, uid: current.uid, namespace: this.#namespace, packs });
       if (headOf(current) === text) return current;
       if (headOf(current) === undefined && packs.length > 1) return undefined;
       if ((headOf(current) ?? headOf(seen)) !== headOf(seen))

@@ -1,0 +1,67 @@
+import { activeOf, type Choice, choose, type Item, named, type Situation, type State } from "../core/index.ts";
+
+type Items = readonly (readonly [string, Item])[];
+
+/**
+ * Caches each add-on's choice, and knows which add-ons an event in the cluster can concern. The others are looked at again
+ * only if the state, a request, the files or a verdict changes.
+ */
+export class Choices {
+  readonly #choices: Map<string, Choice> = new Map();
+  #indexed: { readonly inventory: State["inventory"]; readonly items: ReadonlyMap<string, Items> } | undefined;
+  /** Undefined until all add-ons have been looked at. */
+  #open: readonly string[] | undefined;
+
+  /** The add-ons that wait for something in the cluster. Undefined if any add-on may be due. */
+  get open(): readonly string[] | undefined {
+    return this.#open;
+  }
+
+  /** Forgets all choices. */
+  reset(): void {
+    this.#choices.clear();
+    this.#open = undefined;
+  }
+
+  /** Forgets the choices that depend on the cluster. */
+  touch(): void {
+    if (this.#open === undefined) this.#choices.clear();
+    for (const name of this.#open ?? []) this.#choices.delete(name);
+  }
+
+  /** Called when nothing is left to decide. */
+  settle(situation: Situation): void {
+    this.#open = [...(this.#open ?? situation.state.addons.keys())].filter((name) => this.#isOpen(situation, name));
+  }
+
+  of(situation: Situation, name: string): Choice | undefined {
+    const subject = named(situation.state, name);
+    const choice = subject && (this.#choices.get(name) ?? choose(situation, subject));
+    if (choice !== undefined) this.#choices.set(name, choice);
+    return choice;
+  }
+
+  /** An add-on's part of the inventory. */
+  itemsOf({ inventory }: State, name: string): Items {
+    if (this.#indexed?.inventory !== inventory) {
+      const items = new Map<string, (readonly [string, Item])[]>();
+      for (const entry of inventory)
+        if (items.get(entry[1].addon)?.push(entry) === undefined) items.set(entry[1].addon, [entry]);
+      this.#indexed = { inventory, items };
+    }
+    return this.#indexed.items.get(name) ?? [];
+  }
+
+  #isOpen(situation: Situation, name: string): boolean {
+    const addon = situation.state.addons.get(name);
+    if (addon === undefined) return false;
+    const [choice, { members }] = [this.of(situation, name), activeOf(addon).manifests];
+    const isQuiet =
+      ["current", "unmanaged", "error"].includes(choice?.reason.kind ?? "") && choice?.render === undefined;
+    if (!isQuiet || addon.history.at(-1)?.wasApplied !== true || (addon.attempt?.status ?? "cleared") !== "cleared")
+      return true;
+    return this.itemsOf(situation.state, name).some(
+      ([key, { member, removal }]) => removal !== undefined || member?.digest !== members.get(key)?.digest,
+    );
+  }
+}

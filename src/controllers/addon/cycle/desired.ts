@@ -1,0 +1,166 @@
+// Builds the engine's input from the state. Pure.
+import type { ChartRelease, Declared, DesiredInput, DesiredSet } from "../../../engine/index.ts";
+import { addonOf, type ManifestObject } from "../../../manifest/index.ts";
+import { digestOf, type KubeObject, parseJson, stringifyJson, UNSAVED_ANNOTATION } from "../../../object/index.ts";
+import { isFromCrds, missingNamespaces } from "../../../source/index.ts";
+import { treatmentOfObject } from "../candidates/labels.ts";
+import {
+  type Addon,
+  activeOf,
+  isEmptied,
+  isRejected,
+  type Member,
+  memberOf,
+  mustAccept,
+  type Named,
+  pinOf,
+  renderOf,
+  type Situation,
+  stampOf,
+  wantedOf,
+} from "../core/index.ts";
+import type { SetView } from "./view.ts";
+
+/** What the engine's input depends on, apart from the view. */
+export interface DesiredFacts {
+  /** The manifests to apply although the state lacks them. */
+  readonly unsaved: ReadonlyMap<string, Member>;
+  /** The keys of new webhook configurations that wait. */
+  readonly withheld: ReadonlySet<string>;
+}
+
+type View = Pick<SetView, "situation" | "offered" | "manifestOf" | "isLoaded">;
+
+/** The objects to reconcile, by their keys in the state. */
+export function declaredOf(view: View, { unsaved, withheld }: DesiredFacts): Map<string, Declared> {
+  const { situation, offered } = view;
+  const { addons, inventory } = situation.state;
+  const declared = new Map<string, Declared>();
+  const isSourceGone = isEmptied(situation);
+  // Nothing is written before the first accept. The engine can compare the files with the cluster meanwhile.
+  if (situation.state.generation === 0 && view.isLoaded && mustAccept(situation))
+    for (const [key, { manifest }] of offered.objects) declared.set(key, declare(manifest));
+  for (const [key, item] of inventory) {
+    const member = memberOf(item);
+    const manifest = member?.isUnread === true || withheld.has(key) ? undefined : view.manifestOf(member);
+    if (manifest === undefined || (isSourceGone && pinOf(situation, item.addon) === undefined)) continue;
+    const isRestored = isRolledBack(situation, item.addon);
+    declared.set(key, declare(manifest, isRestored ? { replaces: offered.objects.get(key)?.manifest } : undefined));
+  }
+  for (const [name, addon] of isSourceGone ? [] : addons)
+    for (const [key, member] of earlyMembers(situation, { name, addon })) {
+      const manifest = view.manifestOf(member);
+      if (manifest !== undefined) declared.set(key, declare(manifest));
+    }
+  for (const [key, member] of unsaved) {
+    const manifest = view.manifestOf(member);
+    if (manifest !== undefined) declared.set(key, declare(stamped(manifest, stampOf(situation.state))));
+  }
+  return declared;
+}
+
+/** The objects of a single file. It is only a part of the set, so it is applied beside the state. Rollbacks still hold. */
+export function declaredInPart({ situation, offered, manifestOf }: View): Map<string, Declared> {
+  const declared = new Map<string, Declared>();
+  for (const [key, { manifest }] of offered.objects) {
+    const item = situation.state.inventory.get(key);
+    const name = item?.addon ?? addonOf(manifest);
+    const used =
+      isRolledBack(situation, name) || isFrozenByError(situation, name) ? manifestOf(memberOf(item)) : manifest;
+    if (used !== undefined) declared.set(key, declare(used));
+  }
+  return declared;
+}
+
+function isFrozenByError({ requests }: Situation, name: string): boolean {
+  return requests.invalid.has(name);
+}
+
+function isRolledBack(situation: Situation, name: string): boolean {
+  const addon = situation.state.addons.get(name);
+  if (pinOf(situation, name) !== undefined) return true;
+  return (
+    addon?.history.at(-1)?.restores !== undefined &&
+    (addon.history.at(-1)?.automatic !== undefined || isRejected(situation, { name, addon }))
+  );
+}
+
+function declare(manifest: ManifestObject, restored?: Declared["restored"]): Declared {
+  const treatment = treatmentOfObject(manifest);
+  return { manifest, mode: treatment.kind === "declared" ? treatment.mode : "Reconcile", restored };
+}
+
+/** The `crds/` of a render whose pre hooks have begun. Those hooks need them, as under Helm. */
+function earlyMembers(situation: Situation, subject: Named): readonly (readonly [string, Member])[] {
+  const { name, addon } = subject;
+  if (!hasBegunHooks(addon) || pinOf(situation, name) !== undefined) return [];
+  const version = wantedOf(situation, subject);
+  if (version?.render !== addon.next) return [];
+  const isOwn = (key: string): boolean => (situation.state.inventory.get(key)?.addon ?? name) === name;
+  return [...(version?.manifests.members ?? [])].filter(
+    ([key, { file }]) => isFromCrds({ origin: { file } }) && isOwn(key),
+  );
+}
+
+function hasBegunHooks({ next, attempt }: Addon): boolean {
+  return next !== undefined && attempt?.render === next;
+}
+
+function stamped(manifest: ManifestObject, stamp: string): ManifestObject {
+  const withStamp = (text: string): string => {
+    const tree = parseJson(text) as KubeObject;
+    const annotations = { ...tree.metadata.annotations, [UNSAVED_ANNOTATION]: stamp };
+    return stringifyJson({ ...tree, metadata: { ...tree.metadata, annotations } });
+  };
+  return {
+    ...manifest,
+    body: withStamp(manifest.body),
+    ...(manifest.initial && { initial: withStamp(manifest.initial) }),
+  };
+}
+
+/** The Namespaces of the packages that run or have begun their hooks, unless a manifest declares them. */
+export function namespacesOf(view: View, declared: Iterable<Declared>): readonly ManifestObject[] {
+  if (isEmptied(view.situation)) return [];
+  const packages = [...view.situation.state.addons.values()].flatMap((addon) => {
+    const [active, { folder = "" }] = [activeOf(addon), addon.settings];
+    const all = [
+      active.render === undefined ? undefined : active,
+      hasBegunHooks(addon) ? renderOf(addon, addon.next) : undefined,
+    ];
+    return all.flatMap((each) => {
+      const first = view.manifestOf(each?.manifests.members.values().next().value);
+      return first === undefined ? [] : { folder, objects: [first] };
+    });
+  });
+  if (packages.length === 0) return [];
+  return missingNamespaces(
+    packages,
+    Array.from(declared, ({ manifest }) => manifest),
+  );
+}
+
+/** Identifies each package's installation or upgrade. The engine runs a finished Job again if that changes. */
+export function releasesOf({ state }: Situation): NonNullable<DesiredInput["releases"]> {
+  const releases = new Map<string, ChartRelease>();
+  for (const [name, addon] of state.addons) {
+    const details = renderOf(addon, activeOf(addon).render)?.details;
+    if (details?.id === undefined) continue;
+    // Live Jobs carry this id, so it must be computed as in earlier releases.
+    const id = digestOf([details.id, digestOf(["input", details.merged ?? details.input])]).slice(-16);
+    releases.set(name, { id, succeededJobs: details.succeededJobs });
+  }
+  return releases;
+}
+
+/** Adds what only this node's files tell: their errors, their kinds, and the objects that they name without declaring them. */
+export function withFiles(desired: DesiredSet, offered: DesiredSet): DesiredSet {
+  const isKnown = new Set(offered.remarks.map(({ code, key }) => `${code} ${key}`));
+  // A kind may have become served, or stopped being so, since the files were read.
+  const remarks = [
+    ...offered.remarks.filter(({ code, key }) => code !== "NoMatch" || !desired.objects.has(key)),
+    ...desired.remarks.filter(({ code, key }) => code === "NoMatch" || !isKnown.has(`${code} ${key}`)),
+  ];
+  const expected = [...new Set(Array.from(offered.objects.values(), ({ resource }) => resource))];
+  return { ...desired, remarks, mentioned: offered.mentioned, expected: expected.filter((each) => each !== undefined) };
+}

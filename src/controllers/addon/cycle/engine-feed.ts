@@ -1,0 +1,103 @@
+import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow, RemovalPolicies } from "../../../engine/index.ts";
+import type { ManifestObject } from "../../../manifest/index.ts";
+import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
+import { isEmptied, type State } from "../core/index.ts";
+import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf, withFiles } from "./desired.ts";
+import type { SetView } from "./view.ts";
+
+/** The dependencies of an {@link EngineFeed}. */
+export interface FeedPorts {
+  readonly view: SetView;
+  readonly engine: () => Pick<Engine, "declare" | "desired" | "object">;
+  readonly policies: () => RemovalPolicies;
+  /** The source is a single file. */
+  readonly isPartial: boolean;
+}
+
+/** Gives the engine the objects of the state. */
+export class EngineFeed {
+  readonly #ports: FeedPorts;
+  /** What the engine's input was last built from. */
+  #inputs: readonly unknown[] = [];
+  #state: State | undefined;
+
+  #namespaces: ReadonlyMap<string, Declared> = new Map();
+  #aliases: { readonly inventory: State["inventory"]; readonly keys: ReadonlyMap<string, string> } | undefined;
+
+  constructor(ports: FeedPorts) {
+    this.#ports = ports;
+  }
+
+  /** The state from which the engine's desired set was built. */
+  get state(): State | undefined {
+    return this.#state;
+  }
+
+  /** Declares the view's objects, unless the engine has them. Resolves to whether it did. */
+  async declare(facts: DesiredFacts, cause: string | undefined): Promise<boolean> {
+    const { view, engine, policies, isPartial } = this.#ports;
+    const { situation, offered, state } = view;
+    const declared = [...(isPartial ? declaredInPart(view) : declaredOf(view, facts)).values()];
+    declared.push(...(isPartial ? [] : this.#withIdentity(namespacesOf(view, declared))));
+    const releases = releasesOf(situation);
+    const inputs = [
+      offered,
+      JSON.stringify([...releases]),
+      ...declared.flatMap(({ manifest, restored }) => [manifest, restored === undefined]),
+    ];
+    const isNew = !haveSameItems(inputs, this.#inputs);
+    if (isNew) {
+      const input: DesiredInput = {
+        snapshot: offered.snapshot,
+        declared,
+        mentioned: [],
+        broken: offered.broken,
+        isMissing: false,
+        isSourceEmpty: isEmptied(situation),
+        reduced: offered.reduced,
+        cause,
+        releases,
+        policies: policies(),
+      };
+      await engine().declare(input);
+    }
+    [this.#inputs, this.#state] = [inputs, state];
+    return isNew;
+  }
+
+  /** The engine's `gate`. */
+  complete(desired: DesiredSet): DesiredSet {
+    return withFiles(desired, this.#ports.view.offered);
+  }
+
+  /** See `SetView.rowOf`. */
+  rowOf(key: string): ObjectRow | undefined {
+    const engine = this.#ports.engine();
+    const row = engine.object(key);
+    if (row !== undefined) return row;
+    const ref = parseRefKey(key);
+    return ref.namespace === "" ? undefined : engine.object(refKey({ ...ref, namespace: "" }));
+  }
+
+  /** See `SetView.keyOf`. */
+  keyOf(engineKey: string): string {
+    const [{ inventory }, ref] = [this.#ports.view.state, parseRefKey(engineKey)];
+    if (inventory.has(engineKey) || ref.namespace !== "") return engineKey;
+    if (this.#aliases?.inventory !== inventory) {
+      const keys = [...inventory.keys()].map((key) => [refKey({ ...parseRefKey(key), namespace: "" }), key] as const);
+      this.#aliases = { inventory, keys: new Map(keys) };
+    }
+    return this.#aliases.keys.get(engineKey) ?? engineKey;
+  }
+
+  /** The engine recognizes an unchanged manifest by its identity. */
+  #withIdentity(namespaces: readonly ManifestObject[]): readonly Declared[] {
+    this.#namespaces = new Map(
+      namespaces.map((manifest) => {
+        const id = `${manifest.digest} ${manifest.origin.file}`;
+        return [id, this.#namespaces.get(id) ?? { manifest, mode: "EnsureExists" }];
+      }),
+    );
+    return [...this.#namespaces.values()];
+  }
+}

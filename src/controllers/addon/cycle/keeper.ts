@@ -1,0 +1,133 @@
+import { withTimeout } from "../../../async/index.ts";
+import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
+import { sourceNameIn } from "../candidates/source-name.ts";
+import { EMPTY_STATE, type State } from "../core/index.ts";
+import { SYSTEM_NAMESPACE } from "../state/identity.ts";
+import type { OwnConfigMap } from "../state/own-config-map.ts";
+import { STATE_KEY } from "../state/saved-state.ts";
+import { HEAD_KEY, type StateStore } from "../stored/index.ts";
+
+/** A hanging webhook must not block the edit that removes it. */
+const WRITE_WITHIN_MS = 20_000;
+
+/** The state of an earlier release, converted in memory. */
+export interface Conversion {
+  readonly state: State;
+  /** Fences that release, calls `save`, and removes what is no longer needed. */
+  finish(save: (state: State) => Promise<unknown>, signal: AbortSignal): Promise<void>;
+}
+
+/** The dependencies of a {@link StateKeeper}. */
+export interface KeeperPorts {
+  readonly store: StateStore;
+  /** Called if the cluster has no state. Writes nothing. */
+  readonly importState: (status: OwnConfigMap | undefined, signal: AbortSignal) => Promise<Conversion | undefined>;
+}
+
+/** Holds the state that was last read or written, and knows why it cannot be. */
+export class StateKeeper {
+  /** The stored state, or the copy of a preview. */
+  state: State = EMPTY_STATE;
+  /** The same, but never the copy. */
+  stored: State = EMPTY_STATE;
+  isLoaded = false;
+  /** The set may not use Secrets, so the state is in memory only. */
+  isUnstored = false;
+  readError: string | undefined;
+  writeError: string | undefined;
+  readonly #ports: KeeperPorts;
+  #conversion: Conversion | undefined;
+  #isPreview = false;
+
+  constructor(ports: KeeperPorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether the state comes from an earlier release, and is not stored yet. */
+  get isImported(): boolean {
+    return this.#conversion !== undefined;
+  }
+
+  /** Whether changes go to a copy. Ending that discards the copy. */
+  get isPreview(): boolean {
+    return this.#isPreview;
+  }
+
+  set isPreview(isPreview: boolean) {
+    [this.#isPreview, this.state] = [isPreview, this.stored];
+  }
+
+  /** Reads the state that this status ConfigMap names. Rejects only with `Aborted`: see {@link readError}. */
+  async load(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<void> {
+    if (this.isUnstored && status?.data[HEAD_KEY] === undefined) return;
+    await this.read(status, signal).catch((error: unknown) => {
+      if (isAborted(error)) throw error;
+      this.fail(error);
+    });
+  }
+
+  /** Like {@link load}, but it rejects. */
+  async read(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<void> {
+    const { store, importState } = this.#ports;
+    const state = await store.load(signal, { configMap: status });
+    this.#conversion = state === undefined ? await importState(status, signal) : undefined;
+    // A set that stores no state still notices another source.
+    this.#set(state ?? this.#conversion?.state ?? { ...EMPTY_STATE, source: sourceNameIn(status?.data[STATE_KEY]) });
+    [this.isLoaded, this.isUnstored, this.readError] = [true, false, undefined];
+  }
+
+  /** Stops all work, because the state or one of its manifests cannot be read. */
+  fail(error: unknown): void {
+    const why = messageOf(error);
+    this.#set(EMPTY_STATE);
+    this.isLoaded = false;
+    this.readError = why.includes("the state cannot be read")
+      ? why
+      : `the state in ${SYSTEM_NAMESPACE} cannot be read: ${why}`;
+  }
+
+  /** Stores the next state. After a `Conflict`, load it again. */
+  async save(next: State, signal: AbortSignal): Promise<void> {
+    if (this.#isPreview) this.state = next;
+    else if (this.isUnstored) this.#set(withoutRenders(next));
+    else await this.#write(signal, (within) => this.#store(next, within));
+  }
+
+  /** Writes the state again if it was deleted from the cluster. */
+  async repair(signal: AbortSignal): Promise<void> {
+    if (this.isLoaded && !this.isUnstored && !this.isImported)
+      await this.#write(signal, (within) => this.#ports.store.repair(within));
+  }
+
+  async #store(next: State, signal: AbortSignal): Promise<State> {
+    const { store } = this.#ports;
+    await this.#conversion?.finish((state) => store.save(state, signal), signal);
+    this.#conversion = undefined;
+    return store.save(next, signal).catch((error: unknown) => {
+      this.isUnstored = isKeelsonError(error, "Forbidden") && store.secretNames.length === 0;
+      if (!this.isUnstored) throw error;
+      return withoutRenders(next);
+    });
+  }
+
+  async #write(signal: AbortSignal, write: (signal: AbortSignal) => Promise<State>): Promise<void> {
+    try {
+      this.#set(await write(withTimeout(signal, WRITE_WITHIN_MS)));
+      this.writeError = undefined;
+    } catch (error) {
+      if (!signal.aborted && !isKeelsonError(error, "Conflict"))
+        this.writeError = `the state cannot be stored in ${SYSTEM_NAMESPACE}, so packages and deletions wait: ${messageOf(error)}`;
+      throw error;
+    }
+  }
+
+  #set(state: State): void {
+    [this.state, this.stored] = [state, state];
+  }
+}
+
+/** A render that is not stored would be made again after a restart, with other passwords. */
+function withoutRenders(state: State): State {
+  if (state.lastRender === 0) return state;
+  throw new KeelsonError("Forbidden", `this set may not use Secrets in ${SYSTEM_NAMESPACE}: run keelson rbac again`);
+}

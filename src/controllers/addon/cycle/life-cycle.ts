@@ -1,0 +1,181 @@
+// The leader's work: accept the files, decide, store the decisions, and only then give them to the engine.
+import { Limiter } from "../../../async/index.ts";
+import { isAborted, isKeelsonError, KeelsonError } from "../../../errors/index.ts";
+import type { Term } from "../../../runtime/index.ts";
+import {
+  advance,
+  claimOf,
+  mustAccept,
+  reportOf,
+  type Scope,
+  type Situation,
+  type State,
+  unsavedMembers,
+} from "../core/index.ts";
+import type { NodeEntries } from "../stored/nodes.ts";
+import type { CurrentView, Edit } from "./current-view.ts";
+import type { StateKeeper } from "./keeper.ts";
+
+/** The dependencies of a {@link LifeCycle}. */
+export interface LifeCyclePorts {
+  readonly view: CurrentView;
+  readonly keeper: StateKeeper;
+  readonly nodes: NodeEntries | undefined;
+  /** Undefined unless this process may write. */
+  readonly term: () => Term | undefined;
+  /** Reads the state again. */
+  readonly reload: (signal: AbortSignal) => Promise<void>;
+  /** Adds the notes of revisions. */
+  readonly withNotes: (before: State, after: State) => State;
+  /** Called when the state has changed, before the engine gets it. */
+  readonly onStored: (before: State, after: State) => Promise<void>;
+  /** Brings the engine up to date. `unsaved` has the manifests that the state lacks. */
+  readonly declare: (unsaved: ReturnType<typeof unsavedMembers>) => Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+/** One decision can make the next one due. All of them go into one update, up to this many rounds. */
+const ROUNDS = 4;
+/** Bounds the updates of one step, so that other work is not starved if the inputs keep changing. */
+const UPDATES = 8;
+const NOTHING: ReturnType<typeof unsavedMembers> = new Map();
+
+/** Runs the decisions of the core, one update at a time. */
+export class LifeCycle {
+  readonly #ports: LifeCyclePorts;
+  readonly #turns: Limiter = new Limiter(1);
+  #waiting: Promise<void> | undefined;
+  #isDue = false;
+
+  constructor(ports: LifeCyclePorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether the last step has left something to decide. */
+  get isDue(): boolean {
+    return this.#isDue || this.#ports.view.hasEdits;
+  }
+
+  /** Runs `work` while no step does. */
+  exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return this.#turns.run(work);
+  }
+
+  /** Decides and stores what is due, and resolves when the engine has the result. A follower only passes on the state. */
+  step(): Promise<void> {
+    // Callers share a step that has not begun yet.
+    this.#waiting ??= Promise.resolve().then(() =>
+      this.#turns.run(() => {
+        this.#waiting = undefined;
+        return this.#step();
+      }),
+    );
+    return this.#waiting;
+  }
+
+  async #step(): Promise<void> {
+    const { view, keeper, declare, term, signal } = this.#ports;
+    if (view.source === undefined) return;
+    const within = keeper.isPreview ? signal : term()?.signal;
+    await this.#load(within ?? signal);
+    if (within === undefined || !keeper.isLoaded) {
+      view.rejectEdits(new KeelsonError("NotLeader", keeper.readError ?? "this instance is not the leader"));
+      await declare(NOTHING);
+    } else await this.#decide(within);
+    await this.#report(signal);
+  }
+
+  async #decide(signal: AbortSignal): Promise<void> {
+    const { view, declare } = this.#ports;
+    try {
+      this.#isDue = true;
+      for (let updates = 0; this.#isDue && updates < UPDATES; updates++) {
+        this.#isDue = await this.#update(signal);
+        await declare(NOTHING);
+      }
+      if (!this.#isDue) view.settle();
+    } catch (error) {
+      this.#isDue = false;
+      if (!isAborted(error) && this.#ports.keeper.isLoaded) await declare(unsavedMembers(view.situation));
+      throw error;
+    }
+  }
+
+  /** Makes one update. Resolves to whether another one may be due. */
+  async #update(signal: AbortSignal): Promise<boolean> {
+    const { view, keeper, reload, withNotes, onStored } = this.#ports;
+    const edits = view.takeEdits();
+    try {
+      await this.#claim(signal);
+      const situation = await this.#load(signal);
+      if (!keeper.isLoaded) throw new KeelsonError("Unreadable", keeper.readError ?? "");
+      const before = situation.state;
+      const next = withNotes(before, decided(situation, edits, view.scope));
+      const isChanged = next !== before || (keeper.isImported && !keeper.isPreview);
+      if (isChanged) await keeper.save(next, signal);
+      if (isChanged) view.onState(before);
+      for (const { done } of edits) done();
+      if (isChanged) await this.#load(signal).then(() => onStored(before, keeper.state));
+      return isChanged || view.hasEdits;
+    } catch (error) {
+      if (!isKeelsonError(error, "Conflict")) {
+        for (const { fail } of edits) fail(error);
+        throw error;
+      }
+      view.returnEdits(edits);
+      await reload(signal);
+      return true;
+    }
+  }
+
+  /** Loads the manifests that the current situation needs, and returns it. */
+  async #load(signal: AbortSignal): Promise<Situation> {
+    const { view, keeper, reload } = this.#ports;
+    for (let hasReloaded = false; ; ) {
+      const { state, source } = view;
+      try {
+        await view.load(signal);
+        if (view.state === state && view.source === source) return view.situation;
+      } catch (error) {
+        if (!isKeelsonError(error, "Unreadable")) throw error;
+        // The leader may have moved the manifest to another pack meanwhile.
+        if (hasReloaded) keeper.fail(error);
+        else await reload(signal);
+        hasReloaded = true;
+      }
+    }
+  }
+
+  /** Raises this node's entry before an accept, so that the others know that they lag even if the state is lost. */
+  async #claim(signal: AbortSignal): Promise<void> {
+    const { view, keeper, nodes } = this.#ports;
+    if (nodes === undefined || !mustAccept(view.situation)) return;
+    await nodes.read(signal);
+    view.invalidate();
+    const entry = claimOf(view.situation);
+    if (entry === undefined) return;
+    if (keeper.isPreview) view.assumeEntry(entry);
+    else await nodes.report(entry, signal);
+    view.invalidate();
+  }
+
+  async #report(signal: AbortSignal): Promise<void> {
+    const { view, keeper, nodes } = this.#ports;
+    const { files, node, nodes: entries } = view.situation.leader;
+    if (node === undefined || !files?.addons.size || keeper.isPreview || keeper.isImported || !keeper.isLoaded) return;
+    await nodes?.report(reportOf(keeper.state, files.digest, entries.get(node)), signal);
+  }
+}
+
+/** The state after the edits and all decisions that are due. */
+function decided(situation: Situation, edits: readonly Edit[], scope: Scope | undefined): State {
+  let state = edits.reduce((before, { edit }) => edit({ ...situation, state: before }), situation.state);
+  for (let round = 0; round < ROUNDS; round++) {
+    const isRevisionOpen = situation.leader.isRevisionOpen || state.revision > situation.state.revision;
+    const leader = { ...situation.leader, isRevisionOpen };
+    const next = advance({ ...situation, state, leader }, state === situation.state ? scope : undefined);
+    if (next === state) break;
+    state = next;
+  }
+  return state;
+}
