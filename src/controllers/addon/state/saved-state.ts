@@ -21,6 +21,8 @@ export interface SavedState extends EngineState, SavedHealth {
    * confirmed. Removing the same objects again gives the same digest, so the old confirmation would otherwise match.
    */
   readonly spentConfirmation?: number | undefined;
+  /** The name of the source, for commands that do not read the state. */
+  readonly sourceName?: string | undefined;
 }
 
 /**

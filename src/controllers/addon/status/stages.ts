@@ -87,12 +87,6 @@ const STAGES: { readonly [K in Reason["kind"]]: (subject: Subject) => AddonStage
   lagging: (subject) => underWay(subject, "rendering", "waiting for a leader that has its newest files"),
   rendering: (subject) => underWay(subject, "rendering", subject.progress),
   "taking-over": (subject) => underWay(subject, "taking-over", subject.progress),
-  "needs-adoption": (subject) =>
-    underWay(
-      subject,
-      "taking-over",
-      `waiting to replace objects that exist with other content: to allow that, run keelson adopt ${subject.name}`,
-    ),
   hooks: (subject) => underWay(subject, "hooks", subject.progress ?? "waiting for its hooks"),
   unmanaged,
   current,
