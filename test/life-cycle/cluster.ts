@@ -1,17 +1,8 @@
 // An abstract cluster with three nodes. It asks the core which requests the leader may make, and performs one at a time.
 import * as core from "../../src/controllers/addon/core/index.ts";
-import {
-  CHART,
-  type Directory,
-  declared,
-  generated,
-  hasTrait,
-  kindOf,
-  manifestsOf,
-  merge,
-  read,
-  render,
-} from "./files.ts";
+import { decided, writeOf } from "./engine.ts";
+import { CHART, type Directory, declared, generated, hasTrait, isProtecting, kindOf, merge, read } from "./files.ts";
+import { rendersFor } from "./renderer.ts";
 
 export const NODES: readonly string[] = ["n1", "n2", "n3"];
 
@@ -37,9 +28,8 @@ export class Control implements core.Requests {
   invalid: Set<string> = new Set();
   allowed: Set<string> = new Set();
   refresh: Map<string, number> = new Map();
-  adopted: Map<string, string> = new Map();
+  adopted: Set<string> = new Set();
   confirmed: Set<string> = new Set();
-  acceptAgain: number | undefined;
 }
 
 /** One request to the API server, or the end of a Job. Writes of the state and deletions have preconditions. */
@@ -51,7 +41,7 @@ export type Request =
       readonly key: string;
       readonly content: string;
       readonly addon: string;
-      readonly stamp?: string;
+      readonly stamp?: string | undefined;
     }
   | { readonly kind: "delete" | "orphan"; readonly key: string; readonly seen: Live }
   | { readonly kind: "job-ends" | "back-off-ends"; readonly addon: string }
@@ -63,6 +53,8 @@ export interface Timers {
   /** The timeouts of upgrades and the back-offs of hooks have passed. */
   readonly areOverdue: boolean;
   readonly isRevisionOpen: boolean;
+  /** How many rounds of decisions go into one write. Default: one, so that a history can stop between any two. */
+  readonly rounds?: number;
 }
 
 export const CALM: Timers = { isSettled: true, areOverdue: false, isRevisionOpen: false };
@@ -72,10 +64,16 @@ export class Cluster {
   control: Control = new Control();
   nodes: Map<string, core.NodeEntry> = new Map();
   live: Map<string, Live> = new Map();
-  jobs: Map<string, core.HookJob> = new Map();
+  /** A take-over runs like a hook, but is no Job of the chart. */
+  jobs: Map<string, core.HookJob & { readonly isTakeOver?: boolean }> = new Map();
   apis = "old";
-  /** The add-ons whose Pods crash although they were healthy. */
-  crashing: Set<string> = new Set();
+  /** By add-on, the revision whose Pods crash although they are ready. */
+  crashing: Map<string, number> = new Map();
+  /** The add-ons that have no version worth returning to. */
+  lapsed: Set<string> = new Set();
+  /** The name of the source, and its faults that hide no known object. All nodes have the same. */
+  source = "first";
+  suspects: readonly string[] = [];
   /** Every directory so far, and the index of the one that each node has. */
   releases: Directory[] = [{}];
   has: Record<string, number> = { n1: 0, n2: 0, n3: 0 };
@@ -105,7 +103,9 @@ export class Cluster {
 
   situation({ isSettled, areOverdue, isRevisionOpen }: Timers = CALM): core.Situation {
     const { state, control, live, nodes, apis } = this;
-    const files = read(this.directoryOf(this.leader));
+    const { source, suspects } = this;
+    const reading = read(this.directoryOf(this.leader));
+    const files = { ...reading, content: `${source} ${suspects} ${reading.content}`, source, suspects };
     const situation: core.Situation = {
       state,
       requests: control,
@@ -136,15 +136,17 @@ export class Cluster {
 
   /** Stands for the prune rules about the cluster: protections, and the data of a package. */
   isHeld(situation: core.Situation, key: string): boolean {
-    if (/,(keep|ensure)/.test(this.live.get(key)!.content)) return true;
+    if (isProtecting(this.live.get(key)!.content)) return true;
     const isData = this.state.inventory.get(key)?.member?.file.startsWith(CHART) && /^(pvc|crd)/.test(key);
     return isData === true && !this.control.confirmed.has(core.confirmationOf(situation, key));
   }
 
-  #healthOf(name: string, revision: number, areOverdue: boolean): "healthy" | "failed" | "unknown" {
+  #healthOf(name: string, revision: number, areOverdue: boolean): ReturnType<core.ClusterView["healthOf"]> {
     const entry = this.state.addons.get(name)?.history.at(-1);
     if (entry?.revision !== revision) return "unknown";
-    if (areOverdue && (entry.wasHealthy !== true || this.crashing.has(name))) return "failed";
+    if (this.lapsed.has(name)) return "lapsed";
+    if (this.crashing.get(name) === revision) return entry.wasHealthy ? "revoked" : "failed";
+    if (areOverdue && entry.wasHealthy !== true) return "failed";
     return [...entry.version.manifests.members.keys()].every((key) => this.isReady(key)) ? "healthy" : "unknown";
   }
 
@@ -159,11 +161,11 @@ export class Cluster {
   enabled(timers: Timers, names?: readonly string[]): Request[] {
     const situation = this.situation(timers);
     const requests: Request[] = [
-      ...core.tasksOf(situation),
+      ...core.tasksOf(situation).filter((task) => !this.isRefused(task)),
       ...this.#objectRequests(situation),
       ...this.#reports(situation),
     ];
-    const state = core.advance(situation, names && { addons: names, objects: [] });
+    const state = decided(situation, timers.rounds ?? 1, names && { addons: names, objects: [] });
     if (state !== this.state) requests.push({ kind: "store", before: this.state, state });
     for (const [addon, { status }] of this.jobs)
       if (status === "running") requests.push({ kind: "job-ends", addon });
@@ -171,10 +173,25 @@ export class Cluster {
     return requests;
   }
 
+  /** Whether a render fails until a user runs `keelson adopt`. */
+  isRefused(task: core.Task): boolean {
+    return task.kind === "render" && rendersFor(this, task.request).length === 0;
+  }
+
+  /** Whether a hook is Keelson's own, which takes the objects from another tool. */
+  isTakeOver(name: string, { render, phase }: core.Hook): boolean {
+    return phase === "pre" && this.state.addons.get(name)?.adopted === render;
+  }
+
+  /** The results of a render, for `withRenders`. */
+  rendered(request: core.RenderRequest): (readonly [core.RenderRequest, core.Rendered])[] {
+    return rendersFor(this, request).map((each) => [request, each]);
+  }
+
   #objectRequests(situation: core.Situation): Request[] {
     const requests: Request[] = [];
     for (const [key, { addon }] of this.state.inventory) {
-      const content = core.writeOf(situation, key)?.digest;
+      const content = writeOf(situation, key)?.digest;
       // The API server rejects an invalid manifest.
       if (content !== undefined && !content.startsWith("invalid"))
         requests.push({ kind: "apply", key, content, addon });
@@ -198,23 +215,6 @@ export class Cluster {
     });
   }
 
-  /** Runs the renderer. */
-  rendered(request: core.RenderRequest): core.Rendered {
-    const files = this.directoryOf(this.leader)[request.addon]!;
-    const fresh = (key: string) =>
-      (files.looksUp && generated(this.live.get(key)?.content)) || `${this.clock}${key.at(-1)}`;
-    if (request.purpose === "files") return render(files, this.apis, fresh);
-    const base = core.renderOf(this.state.addons.get(request.addon)!, request.base)!;
-    const contentOf = (key: string) => base.manifests.members.get(key)!.digest;
-    if (request.purpose === "apis") return render(files, this.apis, (key) => generated(contentOf(key))!);
-    const inherited = (key: string) => `${declared(contentOf(key))}#${generated(this.live.get(key)!.content)}`;
-    const objects = [...base.manifests.members.keys()].map((key) => [
-      key,
-      request.keys.includes(key) ? inherited(key) : contentOf(key),
-    ]);
-    return { manifests: manifestsOf(Object.fromEntries(objects), CHART), hooks: base.hooks, apis: base.apis };
-  }
-
   /** Returns false if the API server refuses the request. */
   perform(request: Request, jobFails = false): boolean {
     this.clock++;
@@ -224,7 +224,7 @@ export class Cluster {
         this.state = request.state;
         return true;
       case "render":
-        this.state = core.withRenders(this.situation(), [[request.request, this.rendered(request.request)]]);
+        this.state = core.withRenders(this.situation(), this.rendered(request.request));
         return true;
       case "report":
         this.nodes.set(request.node, request.entry);
@@ -239,10 +239,7 @@ export class Cluster {
         this.effects.push(`${request.kind} ${request.key}`);
         return true;
       case "start-hook":
-        if (this.jobs.has(request.addon)) return false;
-        this.jobs.set(request.addon, { ...request.hook, status: "running" });
-        this.effects.push(`hook ${request.addon} ${request.hook.phase}`);
-        return true;
+        return this.#startHook(request.addon, request.hook);
       case "delete-job":
         return this.jobs.delete(request.addon);
       default: {
@@ -251,6 +248,14 @@ export class Cluster {
         return true;
       }
     }
+  }
+
+  #startHook(name: string, hook: core.Hook): boolean {
+    if (this.jobs.has(name)) return false;
+    const isTakeOver = this.isTakeOver(name, hook);
+    this.jobs.set(name, { ...hook, status: "running", isTakeOver });
+    if (!isTakeOver) this.effects.push(`hook ${name} ${hook.phase}`);
+    return true;
   }
 
   #apply({ key, content, addon, stamp }: Extract<Request, { kind: "apply" }>): boolean {

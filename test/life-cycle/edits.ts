@@ -40,6 +40,7 @@ const EDITS: Record<string, (target: Target) => unknown> = {
   "object-after": (target) => target.other < target.name && mark(target, `after=${target.other}`),
   ensure: (target) => mark(target, "ensure"),
   protect: (target) => mark(target, "keep"),
+  crds: (target) => kindOf(target.key) === "crd" && mark(target, "crds"),
   convert: ({ files }) => (files.isChart = !files.isChart),
   "ensure-exists": ({ files }) => (files.mode = toggled(files.mode, "EnsureExists")),
   unmanaged: ({ files }) => (files.mode = toggled(files.mode, "Unmanaged")),

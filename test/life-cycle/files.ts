@@ -1,4 +1,4 @@
-// Abstract files of add-ons, and the stand-ins for the reader, the merge of overrides and Helm.
+// Abstract files of add-ons, and the stand-ins for the reader and the merge of overrides.
 //
 // A manifest is a short text: a value, then traits after commas, then a generated value after a "#". The key gives its kind.
 // Unlike the real search, the one for mentions is perfect.
@@ -23,12 +23,18 @@ export interface AddonFiles {
   looksUp?: boolean | undefined;
   /** An object that it renders only if the cluster serves the API "new". */
   forNewApi?: string | undefined;
+  /** A value that it reads from the cluster. It is an input, but no part of the files. */
+  value?: string | undefined;
 }
 
 export type Directory = Record<string, AddonFiles>;
 
 const ROLES = { deploy: "workload", crd: "crd", pvc: "volume", cm: "other", secret: "other" } as const;
 
+/** The folder of a chart's manifests. */
+export const CHART = "chart";
+
+export const isProtecting = (content: string): boolean => /,(keep|ensure)/.test(content);
 export const kindOf = (key: string): keyof typeof ROLES => /^[a-z]+/.exec(key)![0] as keyof typeof ROLES;
 export const declared = (content: string): string => content.split("#")[0]!;
 export const generated = (content: string | undefined): string | undefined => content?.split("#")[1];
@@ -42,8 +48,8 @@ export function textOf(objects: Objects): string {
     .join(" ");
 }
 
-export function inputOf(name: string, { objects, hooks, looksUp, forNewApi }: AddonFiles): string {
-  return `${name}(${textOf(objects)} ${hooks ?? ""}${looksUp ? " lookup" : ""}${forNewApi ?? ""})`;
+export function inputOf(name: string, { objects, hooks, looksUp, forNewApi, value }: AddonFiles): string {
+  return `${name}(${textOf(objects)} ${hooks ?? ""}${looksUp ? " lookup" : ""}${forNewApi ?? ""}${value ? ` value=${value}` : ""})`;
 }
 
 export function modeOf(files: AddonFiles): core.Settings["mode"] {
@@ -74,6 +80,7 @@ function memberOf(key: string, content: string, file: string): core.Member {
     file,
     role: ROLES[kindOf(key)],
     isGenerated: content.includes("#"),
+    isYielding: hasTrait(content, "crds") && file.startsWith(CHART),
     isEnsureExists: hasTrait(content, "ensure"),
     after: /,after=([a-z]+)/.exec(content)?.slice(1),
     error: content.startsWith("broken") ? "it cannot be merged" : undefined,
@@ -93,67 +100,69 @@ const readings = new WeakMap<Directory, core.Files>();
 export function read(directory: Directory): core.Files {
   if (readings.has(directory)) return readings.get(directory)!;
   const names = Object.keys(directory).sort();
-  const addons = new Map(names.map((name) => [name, readAddon(name, directory[name]!)]));
-  const files = { digest: names.map((name) => `${name}:${addons.get(name)!.source.digest}`).join("; "), addons };
+  // Every package gets the overrides of all of them.
+  const overrides = names
+    .filter((name) => directory[name]!.isChart)
+    .flatMap((name) => Object.entries(directory[name]!.overrides).map(([key, text]) => `${name}/${key}=${text}`))
+    .join(" ");
+  const addons = new Map(names.map((name) => [name, readAddon(name, directory[name]!, overrides)]));
+  const sources = names.map((name) => `${name}:${addons.get(name)!.source.digest}`);
+  const content = [...sources, overrides || []].flat().join("; ");
+  const files = { digest: content.replace(/ value=\w+/g, ""), content, addons };
   readings.set(directory, files);
   return files;
 }
 
-function readAddon(name: string, files: AddonFiles): { source: core.Source; settings: core.Settings } {
+function readAddon(name: string, files: AddonFiles, overrides: string) {
   const { isChart, objects, unreadable, after, skipsHooks = false } = files;
-  const readable = Object.fromEntries(Object.entries(objects).filter(([key]) => !unreadable?.includes(key)));
+  const readable = Object.entries(objects).filter(([key]) => !unreadable?.includes(key));
+  const merged = Object.entries(declaredBy(files, "old"));
+  const plain = Object.fromEntries(merged.filter(([key]) => !unreadable?.includes(key)));
   const own = isChart
     ? `${inputOf(name, files)} ${modeOf(files)} ${after ?? ""}${skipsHooks ? " skip" : ""}`
-    : textOf(objects);
-  const overrides = textOf(files.overrides);
-  const source = {
-    digest: `${own}${overrides && ` + ${overrides}`}${unreadable ? ` !${unreadable}` : ""}`,
+    : textOf(Object.fromEntries(merged));
+  const source: core.Source = {
+    digest: `${own}${unreadable ? ` !${unreadable}` : ""}`,
     input: isChart && !unreadable ? inputOf(name, files) : undefined,
-    plain: isChart ? undefined : manifestsOf(readable, name),
-    overrides,
+    plain: isChart ? undefined : manifestsOf(plain, name),
+    overrides: (isChart && overrides) || core.NO_OVERRIDES,
     error: unreadable && "it has a typo",
-    mentions: new Set(keysOf(files)),
-    protects: new Set(Object.keys(readable).filter((key) => /,(keep|ensure)/.test(objects[key]!))),
+    mentions: new Set(isChart ? keysOf(files) : unreadable),
+    protects: new Set(
+      (isChart ? readable : Object.entries(plain)).flatMap(([key, text]) => (isProtecting(text) ? key : [])),
+    ),
   };
   // The settings of files with an error are wrong, as if its descriptor had been cut off.
   const isRead = isChart && !unreadable;
-  const settings = {
+  const settings: core.Settings = {
     mode: isRead ? modeOf(files) : "Reconcile",
     skipsHooks: isRead && skipsHooks,
     rollsBack: true,
     after: isRead && after ? [after] : [],
+    folder: name,
   };
   return { source, settings };
 }
 
 const merged = new WeakMap<core.Manifests, Map<string, core.Manifests>>();
 
-export const merge: core.Situation["merge"] = (base, overrides, mode) => {
-  if (overrides === "" && mode === "Reconcile") return base;
-  const cache = merged.get(base) ?? new Map<string, core.Manifests>();
-  merged.set(base, cache);
-  if (!cache.has(overrides + mode)) {
-    const patches = Object.fromEntries(overrides.split(" ").map((each) => each.split(/=(.*)/)));
-    const members = [...base.members].flatMap(([key, { digest, file }]) => {
-      const content: string = patches[key] ?? digest;
+export const merge: core.Situation["merge"] = ({ manifests }, overrides, { mode, folder }) => {
+  if (overrides === core.NO_OVERRIDES && mode === "Reconcile") return manifests;
+  const [cache, id] = [merged.get(manifests) ?? new Map<string, core.Manifests>(), `${overrides} ${mode} ${folder}`];
+  merged.set(manifests, cache);
+  if (!cache.has(id)) {
+    const patches: Objects = Object.fromEntries(overrides.split(" ").map((each) => each.split(/=(.*)/)));
+    const used: Objects = {};
+    const members = [...manifests.members].flatMap(([key, { digest, file }]) => {
+      const patch = patches[`${folder}/${key}`];
+      if (patch !== undefined) used[key] = patch;
+      const content = patch ?? digest;
       const isMarked = mode !== "EnsureExists" || hasTrait(content, "ensure");
       return content === "disabled"
         ? []
         : [[key, memberOf(key, isMarked ? content : content.replace(/#|$/, ",ensure$&"), file)] as const];
     });
-    cache.set(overrides + mode, core.manifestsOf(members));
+    cache.set(id, { ...core.manifestsOf(members), overridden: textOf(used) || undefined });
   }
-  return cache.get(overrides + mode)!;
+  return cache.get(id)!;
 };
-
-/** The folder of a chart's manifests. */
-export const CHART = "chart";
-
-/** Stands for `helm template`. `generate` gives the generated value of a Secret. */
-export function render(files: AddonFiles, apis: string, generate: (key: string) => string): core.Rendered {
-  const objects = { ...files.objects, ...(files.forNewApi && apis === "new" && { [files.forNewApi]: "1" }) };
-  for (const key in objects) if (kindOf(key) === "secret") objects[key] += `#${generate(key)}`;
-  const [own, deletes] = [files.hooks === "none" ? 0 : 1, files.hooks === "delete" ? 1 : 0];
-  const hooks = { pre: own, post: own, "pre-delete": deletes, "post-delete": deletes };
-  return { manifests: manifestsOf(objects, CHART), hooks, apis: files.forNewApi && apis };
-}

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import * as core from "../../src/controllers/addon/core/index.ts";
 import { CALM, Cluster } from "./cluster.ts";
+import { writeOf } from "./engine.ts";
 import type { Directory } from "./files.ts";
 
 class CountingCluster extends Cluster {
@@ -24,9 +25,7 @@ class CountingCluster extends Cluster {
     this.releases = [directory];
     for (let requests = this.enabled(CALM); requests.length > 0; requests = this.enabled(CALM)) {
       const [store] = requests.filter(({ kind }) => kind === "store");
-      const renders = requests.flatMap((each) =>
-        each.kind === "render" ? [[each.request, this.rendered(each.request)] as const] : [],
-      );
+      const renders = requests.flatMap((each) => (each.kind === "render" ? this.rendered(each.request) : []));
       for (const request of requests) if (request.kind !== "render") this.perform(request);
       this.state = core.withRenders(this.situation(), renders);
       this.writes += (store ? 1 : 0) + (renders.length > 0 ? 1 : 0);
@@ -84,7 +83,7 @@ describe("a leader", () => {
     const blind = { ...situation, leader: { ...situation.leader, files: undefined } };
 
     expect(core.advance(blind)).toBe(cluster.state);
-    expect(core.writeOf(blind, "cm0")?.digest).toBe("1");
+    expect(writeOf(blind, "cm0")?.digest).toBe("1");
   });
 
   it("never lags if it has no entry, as without leader election", () => {

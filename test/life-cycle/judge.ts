@@ -70,6 +70,7 @@ export class Judge {
     if (request.kind === "delete" || request.kind === "orphan") this.#checkUnpaused(request.key);
     if (request.kind === "delete") this.#checkDelete(request.key);
     if (request.kind === "start-hook") this.#checkHook(request.addon, request.hook);
+    if (request.kind === "render") this.#noteHookless(request.request);
     if (request.kind === "store" && request.state.generation !== request.before.generation) this.#checkAccept();
   }
 
@@ -212,6 +213,12 @@ export class Judge {
     this.allowHooks(name);
   }
 
+  /** Notes the renders that describe what runs, and so need no hook. */
+  #noteHookless(request: core.RenderRequest): void {
+    for (const [, { isAdopted, hasRun, input = request.input }] of this.#cluster.rendered(request))
+      if (isAdopted || hasRun) this.#prepared.add(input);
+  }
+
   /** Notes the installations that find their objects unchanged, and so need no hook. */
   noteUnchanged(): void {
     const { live, apis } = this.#cluster;
@@ -224,9 +231,10 @@ export class Judge {
     }
   }
 
-  #checkHook(name: string, { input, phase }: core.Hook): void {
-    const { control } = this.#cluster;
-    check(!this.#succeeded.get(name)?.has(`${input}/${phase}`), "hook-repeated", `${input}/${phase}`);
+  #checkHook(name: string, hook: core.Hook): void {
+    const [{ control }, { input, phase }] = [this.#cluster, hook];
+    const hasRun = this.#succeeded.get(name)?.has(`${input}/${phase}`);
+    check(!hasRun || this.#cluster.isTakeOver(name, hook), "hook-repeated", `${input}/${phase}`);
     check(
       this.#pinOf(name) === undefined && !control.pausedAddons.has(name) && !control.invalid.has(name),
       "hook-held",
@@ -236,7 +244,8 @@ export class Judge {
   }
 
   #hookSucceeded(name: string): void {
-    const { input, phase } = this.#cluster.jobs.get(name)!;
+    const { input, phase, isTakeOver } = this.#cluster.jobs.get(name)!;
+    if (isTakeOver) return;
     if (phase === "pre") this.#prepared.add(input);
     if (!this.#outdatedJobs.has(name))
       this.#succeeded.set(name, new Set(this.#succeeded.get(name)).add(`${input}/${phase}`));

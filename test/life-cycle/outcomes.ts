@@ -2,7 +2,7 @@
 import * as core from "../../src/controllers/addon/core/index.ts";
 import { CALM } from "./cluster.ts";
 import { copyOf, withoutEmpty } from "./edits.ts";
-import { type Directory, declared, declaredBy, hasTrait, keysOf, textOf } from "./files.ts";
+import { type Directory, declared, declaredBy, hasTrait, isProtecting, keysOf, textOf } from "./files.ts";
 import { check } from "./judge.ts";
 import type { World } from "./world.ts";
 
@@ -33,6 +33,9 @@ export function converge(world: World, simplify: (directory: Directory) => void 
   const { cluster } = world;
   const directory = repaired(Object.keys(world.newest).length > 0 ? world.newest : world.change("add"));
   simplify(directory);
+  cluster.suspects = [];
+  cluster.crashing.clear();
+  cluster.lapsed.clear();
   world.release(directory);
   world.deliverAll();
   world.judge.checkWait();
@@ -41,6 +44,8 @@ export function converge(world: World, simplify: (directory: Directory) => void 
   cluster.control.pins.clear();
   world.unpause();
   world.retry();
+  // Only another generation ends the protection of unsaved writes.
+  if ([...cluster.live.values()].some(({ stamp }) => stamp === core.stampOf(cluster.state))) world.acceptAgain();
   world.resume(Object.keys(directory));
   const expected: Record<string, string> = Object.assign(
     {},
@@ -65,8 +70,7 @@ export function converge(world: World, simplify: (directory: Directory) => void 
   }
   while (world.confirm().length > 0) world.settle();
   for (const [key, { content, isOrphaned }] of cluster.live) {
-    const isLeft =
-      isOrphaned || /,(keep|ensure)/.test(content) || cluster.state.inventory.get(key)?.member?.isEnsureExists;
+    const isLeft = isOrphaned || isProtecting(content) || cluster.state.inventory.get(key)?.member?.isEnsureExists;
     if (isLeft && !(key in expected)) world.deleteByHand(key);
   }
   world.settle();

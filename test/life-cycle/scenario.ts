@@ -4,6 +4,7 @@ import { converge } from "./outcomes.ts";
 import { CHANGE_SCENARIOS } from "./scenarios/changes.ts";
 import { PACKAGE_SCENARIOS } from "./scenarios/packages.ts";
 import { ROLLBACK_SCENARIOS } from "./scenarios/rollbacks.ts";
+import { SOURCE_SCENARIOS } from "./scenarios/sources.ts";
 import { type Scenario, Stage } from "./scenarios/stage.ts";
 import { STATE_SCENARIOS } from "./scenarios/state.ts";
 import type { World } from "./world.ts";
@@ -13,6 +14,7 @@ export const SCENARIOS: Record<string, Scenario> = {
   ...ROLLBACK_SCENARIOS,
   ...PACKAGE_SCENARIOS,
   ...STATE_SCENARIOS,
+  ...SOURCE_SCENARIOS,
 };
 
 export function playScenario(world: World, kind: string = world.random.pick(Object.keys(SCENARIOS))): void {

@@ -20,10 +20,10 @@ describe("the stored form of the state", { timeout: 120_000 }, () => {
       const world = new World(seed);
       let [before, ids, lines, updates] = [EMPTY_STATE, new Map(), [] as string[], 0];
       world.onStore = (state) => {
-        lines.push(...changesBetween(before, state, ids));
+        lines.push(...changesBetween({ state: before, packs: [] }, { state, packs: [] }, ids));
         before = state;
         if (++updates % 5 > 0) return;
-        expect(textOf(stateAfter(lines, new Map()))).toBe(textOf(state));
+        expect(textOf(stateAfter(lines, new Map()).state)).toBe(textOf(state));
         [before, ids, lines] = [EMPTY_STATE, new Map(), []];
       };
 
@@ -44,7 +44,9 @@ describe("the stored form of the state", { timeout: 120_000 }, () => {
   ])("rejects %s", (_, damage, message) => {
     const world = new World(1);
     playSteps(world, 1);
-    const lines = [...changesBetween(EMPTY_STATE, world.cluster.state, new Map())];
+    const lines = [
+      ...changesBetween({ state: EMPTY_STATE, packs: [] }, { state: world.cluster.state, packs: [] }, new Map()),
+    ];
 
     expect(() => stateAfter(damage(lines), new Map())).toThrow(message);
   });

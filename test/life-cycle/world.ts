@@ -59,6 +59,7 @@ export class World {
         isSettled: !random.chance(weather.unsettled ?? 0),
         areOverdue: weather.isOverdue === true,
         isRevisionOpen: random.chance(0.3),
+        rounds: random.pick([1, 4]),
       };
       const requests = this.#enabled(timers, weather);
       if (requests.length === 0 && this.#late === undefined) return true;
@@ -94,17 +95,14 @@ export class World {
     this.log?.(`    ${describe(request, cluster)}${isDone ? "" : " (refused)"}`);
     cluster.relabel();
     if (isDone) judge.after(request, release);
+    if (request.kind === "render") cluster.control.adopted.delete(request.addon);
     if (isDone && (request.kind === "store" || request.kind === "render")) this.onStore?.(cluster.state);
   }
 
   /** The core has no memory, so a failover only changes the leader's files. */
   #failOver(request: Request, { late = 0 }: Weather): void {
     const { cluster, random } = this;
-    if (
-      this.#late === undefined &&
-      ["store", "apply", "delete", "start-hook"].includes(request.kind) &&
-      random.chance(late)
-    ) {
+    if (this.#late === undefined && ["store", "apply", "delete"].includes(request.kind) && random.chance(late)) {
       this.count("late request");
       this.judge.before(request);
       this.#late = {
@@ -183,14 +181,20 @@ export class World {
 
   /** `keelson adopt` for each package that asks for it. Returns their names. */
   adopt(): string[] {
-    const { state, control } = this.cluster;
-    const waiting = [...state.addons.keys()].filter((name) => this.reasonOf(name) === "needs-adoption");
+    const { cluster } = this;
+    const waiting = core.tasksOf(cluster.situation()).flatMap((task) => (cluster.isRefused(task) ? task.addon : []));
     for (const name of waiting) {
-      control.adopted.set(name, state.addons.get(name)!.source!.input!);
+      cluster.control.adopted.add(name);
       this.judge.allowHooks(name);
       this.log?.(`  adopt ${name}`);
     }
     return waiting;
+  }
+
+  /** Lets the Pods of an add-on's active version crash. */
+  crash(name: string): void {
+    const { crashing, state } = this.cluster;
+    crashing.set(name, state.addons.get(name)?.history.at(-1)?.revision ?? 0);
   }
 
   pin(name: string, revision: number): void {
@@ -215,9 +219,16 @@ export class World {
 
   /** `keelson retry` for all add-ons. */
   retry(): void {
-    const { jobs, control, state, live } = this.cluster;
+    const { jobs } = this.cluster;
     for (const [name, job] of jobs) if (job.status === "failed") jobs.set(name, { ...job, status: "retry" });
-    if ([...live.values()].some(({ stamp }) => stamp === core.stampOf(state))) control.acceptAgain = state.generation;
+  }
+
+  /** Makes the next generation with a fault that comes and goes. */
+  acceptAgain(): void {
+    for (const suspects of [["a new empty file"], []]) {
+      this.cluster.suspects = suspects;
+      this.settle();
+    }
   }
 
   deleteByHand(key: string): void {
@@ -245,6 +256,7 @@ export class World {
       if (!Object.entries(declaredBy(files, cluster.apis)).some(isEvidence)) judge.allowHooks(name);
     }
     cluster.state = replacement;
+    cluster.crashing.clear();
     judge.unsaved.clear();
     if (!isNamespaceLost) return;
     Object.assign(cluster, { control: new Control(), nodes: new Map() });
@@ -255,10 +267,12 @@ export class World {
   /** Makes the writes of a leader that cannot write the state. */
   applyUnsaved(): void {
     const { cluster } = this;
-    for (const [key, { digest: content }] of core.unsavedWrites(cluster.situation())) {
-      if (content.startsWith("invalid")) continue;
-      this.send({ kind: "apply", key, content, addon: "", stamp: core.stampOf(cluster.state) });
-      this.judge.unsaved.add(key);
+    const situation = cluster.situation();
+    const stamp = core.mustAccept(situation) ? core.stampOf(cluster.state) : undefined;
+    for (const [key, { digest: content }] of core.unsavedMembers(situation)) {
+      if (content.startsWith("invalid") || cluster.live.get(key)?.content === content) continue;
+      this.send({ kind: "apply", key, content, addon: "", stamp });
+      if (stamp !== undefined) this.judge.unsaved.add(key);
     }
   }
 }

@@ -32,7 +32,7 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
       stage.install(chart({ [secret]: "1" }, { looksUp: true }));
       stage.install(chart({ [secret]: "1" }, { looksUp: true, hooks: "delete" }));
     });
-    stage.expect(hooks === "pre,post,pre,post", `${hooks} in upgrades that change no object`);
+    stage.expect(hooks === "pre,post", `${hooks} in an upgrade that changes nothing, and one that changes only a hook`);
   },
 
   "a failed hook waits for its retry through a pause and a typo": (stage) => {
@@ -86,6 +86,7 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
     const installed = stage.install(files);
     for (const round of ["first", "after a rollback"]) {
       stage.expect(stage.effectsOf(() => stage.add({})).length === 0, `${round}: it did not ask`);
+      stage.expect(core.awaitedDeleteHooks(stage.cluster.situation(), stage.extra), `${round}: no hook is awaited`);
       stage.world.confirm();
       stage.expect(
         stage.hooksOf(() => stage.settle({ hooksFail: 1 })) === "pre-delete" && stage.contentOf(cm),
@@ -231,6 +232,21 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
     const request = due()!;
     const rendered = cluster.rendered(request);
     stage.add(files("2"));
-    stage.expect(core.withRenders(cluster.situation(), [[request, rendered]]) === cluster.state, "it was stored");
+    stage.expect(core.withRenders(cluster.situation(), rendered) === cluster.state, "it was stored");
+  },
+
+  "an upgrade after a take-over is rolled back to what ran before": (stage) => {
+    const { deploy, secret } = stage.keys;
+    const { live } = stage.cluster;
+    live.set(deploy, { content: "1", uid: deploy, isOrphaned: true });
+    live.set(secret, { content: "1#helm", uid: secret, isOrphaned: true });
+    const effects = stage.effectsOf(() => stage.install(chart({ [deploy]: "2", [secret]: "1" })));
+    stage.expect(effects.length === 0, `${effects} before keelson adopt`);
+    stage.expect(stage.hooksOf(() => stage.adopt()) === "pre,post", "the upgrade ran no hooks");
+    stage.rollBack(stage.extra);
+    stage.expect(
+      stage.contentOf(deploy) === "1" && stage.contentOf(secret) === "1#helm",
+      stage.snapshot([deploy, secret]),
+    );
   },
 };

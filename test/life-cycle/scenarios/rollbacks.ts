@@ -102,6 +102,7 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
     const objects = { ...files!.objects, [stage.keys.deploy]: isAutomatic ? "sick" : "1" };
     stage.world.release({ ...rest, [stage.extra]: { ...files!, objects } });
     stage.settle();
+    stage.adopt();
     stage.expect(stage.contentOf(stage.keys.deploy), "the upgrade did not run");
     if (isAutomatic) stage.timeOut();
     else stage.rollBack(stage.extra);
@@ -229,8 +230,8 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
     const objects = { [stage.keys.deploy]: "1" };
     stage.install(chart(objects, { mode: "EnsureExists" }));
     const revision = stage.install(chart(objects));
-    stage.cluster.crashing.add(stage.extra);
-    stage.timeOut();
+    stage.world.crash(stage.extra);
+    stage.settle();
     stage.cluster.crashing.clear();
     stage.expect(stage.cluster.state.revision === revision, "it was rolled back, and applied again");
   },
@@ -239,8 +240,8 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
     const { deploy } = stage.keys;
     stage.install(plain({ [deploy]: "1" }));
     stage.install(plain({ [deploy]: "2" }));
-    stage.cluster.crashing.add(stage.extra);
-    stage.timeOut();
+    stage.world.crash(stage.extra);
+    stage.settle();
     stage.cluster.crashing.clear();
     stage.expect(stage.contentOf(deploy) === "1", "it still runs");
   },
@@ -300,5 +301,46 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
       core.runsItsFiles(stage.cluster.situation(), { name: stage.extra, addon }),
       "the new render does not run",
     );
+  },
+
+  "nothing is rolled back to a version whose health has lapsed": (stage) => {
+    const { deploy } = stage.keys;
+    stage.install(plain({ [deploy]: "1" }));
+    stage.cluster.lapsed.add(stage.extra);
+    stage.settle();
+    stage.world.release({ ...stage.base, [stage.extra]: plain({ [deploy]: "sick" }) });
+    stage.settle();
+    stage.cluster.lapsed.clear();
+    stage.timeOut();
+    stage.expect(stage.contentOf(deploy) === "sick", "it was rolled back");
+  },
+
+  "a version is no fallback before its post hook has succeeded": (stage) => {
+    const { deploy } = stage.keys;
+    stage.install(chart({ [deploy]: "1" }));
+    stage.world.release({ ...stage.base, [stage.extra]: chart({ [deploy]: "2" }) });
+    stage.runUntil(() => stage.cluster.jobs.get(stage.extra)?.phase === "post");
+    stage.settle({ hooksFail: 1 });
+    stage.install(chart({ [deploy]: "sick" }));
+    stage.timeOut();
+    stage.expect(stage.contentOf(deploy) === "1", stage.snapshot([deploy]));
+  },
+
+  "a resumed version deletes nothing while it is unhealthy": (stage) => {
+    const { deploy, cm } = stage.keys;
+    stage.install(plain({ [deploy]: "1", [cm]: "1" }));
+    stage.install(plain({ [deploy]: "sick" }));
+    stage.timeOut();
+    stage.resume(stage.extra);
+    stage.expect(stage.contentOf(deploy) === "sick" && stage.contentOf(cm), stage.snapshot([deploy, cm]));
+  },
+
+  "versions that never ran do not replace those that did": (stage) => {
+    const { cm } = stage.keys;
+    const first = stage.install(plain({ [cm]: "1" }));
+    stage.install(plain({ [cm]: "2" }));
+    for (let at = 0; at < LIMITS.revisions + 2; at++) stage.install(plain({ [cm]: `invalid${at}` }));
+    stage.pin(stage.extra, first);
+    stage.expect(stage.contentOf(cm) === "1", "it has expired");
   },
 };

@@ -143,6 +143,11 @@ export class Stage {
     if (request !== undefined) this.world.send(request);
   }
 
+  adopt(): void {
+    this.world.adopt();
+    this.settle();
+  }
+
   confirm(): void {
     this.world.confirm();
     this.settle();

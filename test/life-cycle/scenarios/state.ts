@@ -16,7 +16,7 @@ export const STATE_SCENARIOS: Record<string, Scenario> = {
       stage.contentOf(cm) && stage.contentOf(spare) && stage.contentOf(deploy) === "1",
       stage.snapshot([cm, spare, deploy]),
     );
-    world.adopt();
+    stage.adopt();
     stage.confirm();
     stage.expect(!stage.contentOf(cm) && stage.contentOf(deploy) === "2", stage.snapshot([cm, deploy]));
   },
@@ -87,9 +87,8 @@ export const STATE_SCENARIOS: Record<string, Scenario> = {
       world.settle();
     });
     stage.expect(effects.join() === `apply ${cm}=2`, effects.join());
-    world.retry();
-    stage.add(before);
-    stage.expect(stage.contentOf(cm) === "1", "a retry does not overwrite it");
+    stage.add({ ...before, [stage.extra]: plain({ [cm]: "1", [spare]: "2" }) });
+    stage.expect(stage.contentOf(cm) === "1", "the next files do not overwrite it");
   },
 
   "one change is one revision": (stage) => {
@@ -128,5 +127,32 @@ export const STATE_SCENARIOS: Record<string, Scenario> = {
     const { history, renders } = cluster.state.addons.get(stage.extra)!;
     stage.expect(history.length <= LIMITS.revisions + 1 && renders.length <= history.length, "nothing expires");
     stage.expect(!cluster.state.addons.has(stage.other), "the removed add-on stays");
+  },
+
+  "a removed package does not expire while its hooks have left objects": (stage) => {
+    const { cm, deploy } = stage.keys;
+    const { cluster } = stage;
+    stage.add({ [stage.other]: chart({ [deploy]: "1" }) });
+    const setHookObjects = (hookObjects: core.Addon["hookObjects"]) => {
+      const draft = new core.Draft(cluster.situation());
+      draft.editAddon(stage.other, () => ({ hookObjects }));
+      cluster.state = draft.state;
+    };
+    setHookObjects([{ apiVersion: "v1", kind: "Secret", namespace: "default", name: "token" }]);
+    for (let at = 0; at <= LIMITS.revisions + 1; at++) stage.install(plain({ [cm]: `${at}` }));
+    stage.expect(cluster.state.addons.has(stage.other), "nothing names those objects any more");
+    setHookObjects([]);
+  },
+
+  "a rollback of plain files is applied while the state is unwritable": (stage) => {
+    const { cm } = stage.keys;
+    const first = stage.install(plain({ [cm]: "1" }));
+    stage.install(plain({ [cm]: "2" }));
+    stage.world.pin(stage.extra, first);
+    stage.world.applyUnsaved();
+    stage.expect(stage.contentOf(cm) === "1", "it waits for the state");
+    stage.settle();
+    stage.resume(stage.extra);
+    stage.expect(stage.contentOf(cm) === "2", "the resume is not applied");
   },
 };

@@ -1,0 +1,43 @@
+// Stands for the loop around the core: how it collects decisions, and which writes it lets the engine make.
+import * as core from "../../src/controllers/addon/core/index.ts";
+import { isObjectPaused } from "../../src/controllers/addon/core/situation.ts";
+import { isInSync } from "../../src/controllers/addon/core/wanted.ts";
+
+/** The state after some rounds of decisions, which go into one write. */
+export function decided(situation: core.Situation, rounds: number, scope?: core.Scope): core.State {
+  let { state } = situation;
+  for (let round = 0; round < rounds; round++) {
+    const isRevisionOpen = situation.leader.isRevisionOpen || state.revision > situation.state.revision;
+    const leader = { ...situation.leader, isRevisionOpen };
+    const next = core.advance({ ...situation, state, leader }, round === 0 ? scope : undefined);
+    if (next === state) break;
+    state = next;
+  }
+  return state;
+}
+
+/** The manifest that the engine applies to an object now, to create it, update it or revert drift. */
+export function writeOf(situation: core.Situation, key: string): core.Member | undefined {
+  const { state, requests, cluster } = situation;
+  const item = state.inventory.get(key);
+  const [member, owner] = [core.memberOf(item), core.named(state, item?.addon)];
+  if (member === undefined || owner === undefined || member.isUnread || isInSync(situation, key, member))
+    return undefined;
+  const isPaused = requests.pausedAddons.has(owner.name) || isObjectPaused(situation, key, member);
+  if (isPaused || !core.isUsable(situation) || cluster.stampOn(key) === core.stampOf(state)) return undefined;
+  if (core.pinOf(situation, owner.name) !== undefined) return member;
+  const waits =
+    core.isEmptied(situation) || isLeftToHook(situation, owner, member) || isLeftToRefresh(situation, owner, member);
+  return waits ? undefined : member;
+}
+
+/** A pre hook may scale down or delete the old objects, but needs CRDs and Namespaces. */
+function isLeftToHook({ cluster }: core.Situation, { name }: core.Named, { role }: core.Member): boolean {
+  const job = cluster.jobs.get(name);
+  return job?.status === "running" && job.phase === "pre" && role !== "crd";
+}
+
+/** A user may have edited or deleted a Secret so that the refresh looks up a new value. */
+function isLeftToRefresh(situation: core.Situation, owner: core.Named, { isGenerated }: core.Member): boolean {
+  return isGenerated === true && core.isRefreshPending(situation, owner) && !core.isRejected(situation, owner);
+}
