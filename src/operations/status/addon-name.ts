@@ -35,11 +35,6 @@ export function revisionOfAddon(revision: Revision, addon: string | undefined): 
   return { ...revision, contents: revision.contents.filter(({ manifest }) => addonOf(manifest) === addon) };
 }
 
-/** The add-on name of each object in a revision, so names can repeat. */
-export function addonsOfRevision({ contents }: Pick<Revision, "contents">): readonly string[] {
-  return contents.map(({ manifest }) => addonOf(manifest));
-}
-
 /** An add-on's version in a revision: its chart's version, or else the version in its manifests. */
 export function versionInRevision(revision: Revision, addon: string): string | undefined {
   const manifests = revisionOfAddon(revision, addon).contents.map(({ manifest }) => manifest);

@@ -1,7 +1,7 @@
 // Describes pinned revisions and paused reconciliation for `keelson status`, `plan` and `history`. Pure.
 import { isRejected, named, pinOf, type Situation, wantedContent } from "../core/index.ts";
 import type { SetView } from "../cycle/view.ts";
-import { type Control, namedTarget, type Pause, type Pin } from "../state/control.ts";
+import { namedTarget, type Pause, type Pin } from "../state/control.ts";
 import type { PauseReport, PinReport, StatusReport } from "./status-reports.ts";
 import { waitingReport } from "./waiting.ts";
 
@@ -15,16 +15,6 @@ export function pinReport({ addon, revision, by, at, reason, rejected }: Pin): P
     ...sinceOf(at),
     ...(reason !== undefined && { reason }),
   };
-}
-
-/** The user's pin that applies to an add-on. */
-export function userPinOf({ pins = [], setPin }: Control, addon: string): Pin | undefined {
-  return pins.find((pin) => pin.addon === addon) ?? setPin;
-}
-
-/** The command that ends a pin. */
-export function resumeCommand({ addon }: Pick<Pin, "addon">): string {
-  return addon === undefined ? "keelson resume" : `keelson resume ${addon}`;
 }
 
 /** An add-on whose files were rolled back automatically is shown as pinned, unless a user has pinned it. */

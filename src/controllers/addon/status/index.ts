@@ -9,7 +9,7 @@
 
 export type { AddonDetails } from "./addon-details.ts";
 export { withGroupedAddons } from "./addon-groups.ts";
-export { automaticPinOf, automaticPins, pauseReport, pinReport } from "./control-reports.ts";
+export { automaticPinOf, pauseReport, pinReport } from "./control-reports.ts";
 export { withFenceExplained } from "./fenced-leader.ts";
 export { heldDigest, heldReport } from "./held.ts";
 export {
@@ -33,7 +33,7 @@ export {
   sizeOf,
 } from "./held-explanation.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
-export { activeArtifact, lagOf, newestRevision } from "./source-state.ts";
+export { lagOf } from "./source-state.ts";
 export { type Stage, stagesOf } from "./stages.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
 export { mistypedAddons } from "./status-addons.ts";

@@ -37,10 +37,8 @@ export interface AddonReporterOptions {
  */
 export class AddonReporter implements EngineListener {
   readonly #options: AddonReporterOptions;
-  /** The keys of the messages logged about the source, so that resolved ones can be cleared. */
-  #sourceKeys: ReadonlySet<string> = new Set();
-  #holdKeys: ReadonlySet<string> = new Set();
-  #pauseKeys: ReadonlySet<string> = new Set();
+  /** The keys of the messages that were last logged about each subject, so that resolved ones can be cleared. */
+  readonly #logged: Map<string, ReadonlySet<string>> = new Map();
 
   constructor(options: AddonReporterOptions) {
     this.#options = options;
@@ -163,8 +161,7 @@ export class AddonReporter implements EngineListener {
       const isNew = this.#options.changeLog.report({ key, level, message: "{problem}", fields });
       if (isNew && event !== undefined) this.#sourceEvent(event, `${placeOf(place).file ?? ""}: ${message}`);
     }
-    for (const key of this.#sourceKeys) if (!keys.has(key)) this.#options.changeLog.clear(key);
-    this.#sourceKeys = keys;
+    this.#clearExcept("source", keys);
   }
 
   /** Logs the problems that are found only by comparing objects with each other or with the cluster, such as duplicates. */
@@ -212,8 +209,7 @@ export class AddonReporter implements EngineListener {
       const note = `not pruned: ${cause}. ${label}; see \`keelson status\``;
       this.#options.recorder.record({ regarding, type: "Warning", reason: "PruneHeld", action: "Prune", note });
     }
-    for (const key of this.#holdKeys) if (!keys.has(key)) this.#options.changeLog.clear(key);
-    this.#holdKeys = keys;
+    this.#clearExcept("holds", keys);
   }
 
   /** Logs each write that a pause blocks. Does not repeat the message until the write changes or has been executed. */
@@ -224,8 +220,12 @@ export class AddonReporter implements EngineListener {
       keys.add(key);
       this.#options.changeLog.report({ key, ...pausedMessage(step, until) });
     }
-    for (const key of this.#pauseKeys) if (!keys.has(key)) this.#options.changeLog.clear(key);
-    this.#pauseKeys = keys;
+    this.#clearExcept("pauses", keys);
+  }
+
+  #clearExcept(subject: string, keys: ReadonlySet<string>): void {
+    for (const key of this.#logged.get(subject) ?? []) if (!keys.has(key)) this.#options.changeLog.clear(key);
+    this.#logged.set(subject, keys);
   }
 
   /** Logs an automatic rollback and records an Event for it. */

@@ -1,5 +1,4 @@
 // Puts each add-on's `Choice` into the words of the status. No decision reads the result. Pure.
-import { describeRef, parseRefKey } from "../../../object/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import {
   activeOf,
@@ -15,8 +14,9 @@ import {
   wantedOf,
 } from "../core/index.ts";
 import type { SetView } from "../cycle/view.ts";
+import { resumeCommand, userPinOf, whyStuck } from "../cycle/why.ts";
 import { describeRollback, isAbout } from "../state/control.ts";
-import { automaticPinOf, refusalOf, resumeCommand, userPinOf } from "./control-reports.ts";
+import { automaticPinOf, refusalOf } from "./control-reports.ts";
 import { lagOf } from "./source-state.ts";
 
 /** Why a version is active, as the single word that the status shows. */
@@ -43,6 +43,8 @@ export interface AddonStage {
   readonly isUnderWay?: boolean;
   /** Nothing blocks the version that is to run, but it has not reached all objects yet. */
   readonly isBehind?: boolean;
+  /** Its files have an error, or they hide one of its objects. */
+  readonly hasError?: boolean;
   /** The version of the files is not active, because it waits or has failed. */
   readonly isBlocked?: boolean;
   /** The revision that the active version comes from, unless that is the version of the files. */
@@ -83,8 +85,8 @@ const STAGES: { readonly [K in Reason["kind"]]: (subject: Subject) => AddonStage
   rejected: rolledBack,
   error: (subject) => failed(subject.failure ?? subject.addon.source?.error),
   dependency: (subject) => underWay(subject, "waiting", `waiting for ${subject.addon.settings.after.join(", ")}`),
-  conflict: (subject) => underWay(subject, "waiting", describeConflict(subject)),
-  lagging: (subject) => underWay(subject, "rendering", "waiting for a leader that has its newest files"),
+  conflict: (subject) => underWay(subject, "waiting", whyStuck(subject.view, subject.name)),
+  lagging: (subject) => underWay(subject, "rendering", whyStuck(subject.view, subject.name)),
   rendering: (subject) => underWay(subject, "rendering", subject.progress),
   "taking-over": (subject) => underWay(subject, "taking-over", subject.progress),
   hooks: (subject) => underWay(subject, "hooks", subject.progress ?? "waiting for its hooks"),
@@ -106,7 +108,8 @@ export function stagesOf({ cycle: view, packages }: StageParts): Stages {
     const error = state === "failed" ? message : addon.source && packages.errorOf(name);
     const failure = error ?? (isStale ? "one of its overrides has an error" : undefined);
     const subject = { name, addon, view, situation, choice, progress: message, failure };
-    stages.set(name, withLag(subject, completed(subject, STAGES[choice.reason.kind](subject)), lag));
+    const own = withLag(subject, completed(subject, STAGES[choice.reason.kind](subject)), lag);
+    stages.set(name, addon.source?.error === undefined ? own : { ...own, hasError: true });
   }
   for (const [name, owner] of waitingRenames(view)) {
     const former = stages.get(owner) ?? CURRENT;
@@ -124,9 +127,9 @@ function waitingRenames(view: SetView): readonly (readonly [name: string, former
   });
 }
 
-/** The add-ons that are in this stage. */
-export function addonsIn(stages: Stages, stage: Stage): readonly string[] {
-  return [...stages].flatMap(([name, each]) => (each.stage === stage ? name : []));
+/** Whether the add-on cannot be in sync until a user acts. */
+export function hasFailed({ stage, hasError = false }: AddonStage): boolean {
+  return hasError || stage === "failed" || stage === "rolled-back";
 }
 
 function withLag({ view, choice }: Subject, own: AddonStage, lag: string | undefined): AddonStage {
@@ -182,7 +185,7 @@ function pinned({ view, situation, name, choice }: Subject): AddonStage {
 /** A pause shows only if it keeps something from happening, or hides a pin. */
 function paused(subject: Subject): AddonStage {
   const { view, situation, name, addon, failure } = subject;
-  const reason = `waiting for the end of its pause: to end it now, run keelson unpause ${name}`;
+  const reason = whyStuck(view, name);
   const [pin, revision] = [userPinOf(view.control, name), addon.history.at(-1)?.restores];
   if (pin !== undefined && revision === pin.revision)
     return { stage: "paused", reason: `paused, and pinned: ${describeRollback(pin)}`, revision };
@@ -200,22 +203,12 @@ function rolledBack({ situation, name }: Subject): AddonStage {
   return { stage: "rolled-back", reason: `rolled back to revision ${revision}: ${advice}`, revision };
 }
 
-function unmanaged({ view, situation: { cluster }, name, choice }: Subject): AddonStage {
-  const isOrphaned = choice.activation === undefined && !view.itemsOf(name).some(([key]) => cluster.isManaged(key));
-  return isOrphaned
-    ? { stage: "unmanaged" }
-    : { stage: "orphaning", reason: "waiting until its objects are orphaned; a pause delays that", isUnderWay: true };
-}
-
-function describeConflict({ view, situation, choice: { reason } }: Subject): string | undefined {
-  if (reason.kind !== "conflict") return undefined;
-  const { key, owner } = reason;
-  const wait = `waiting for ${describeRef(parseRefKey(key))}, which ${owner}`;
-  const pin = userPinOf(view.control, owner);
-  if (situation.requests.pausedAddons.has(owner))
-    return `${wait} keeps while it is paused: to end that, run keelson unpause ${owner}`;
-  if (situation.requests.invalid.has(owner))
-    return `${wait} keeps while a control entry is invalid: correct it, or run keelson resume`;
-  if (pin !== undefined) return `${wait} keeps while it is pinned: to end that, run ${resumeCommand(pin)}`;
-  return `${wait} has with other content: declare it in only one add-on, and fix any error in their files`;
+function unmanaged({ view, name, choice, progress }: Subject): AddonStage {
+  const isLabelled = [...view.situation.cluster.labelledAs(name)].some(
+    (key) => view.rowOf(key)?.decision.kind === "candidate",
+  );
+  if (choice.activation === undefined && progress === undefined && !isLabelled)
+    return { stage: "unmanaged", reason: "unmanaged: you can remove its folder" };
+  const reason = "waiting until its objects are orphaned: keep its folder, and end any pause";
+  return { stage: "orphaning", reason, isUnderWay: true };
 }

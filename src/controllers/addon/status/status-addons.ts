@@ -9,7 +9,7 @@ import type { DependencyReport } from "../health/dependencies.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
 import { addonNamed } from "../state/addon.ts";
 import type { VersionReport } from "./addon-versions.ts";
-import { type AddonStage, addonsIn, CURRENT, type Stages } from "./stages.ts";
+import { type AddonStage, CURRENT, hasFailed, type Stages } from "./stages.ts";
 import type { KnownObjects } from "./status-files.ts";
 import { byUrgency } from "./status-files.ts";
 import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
@@ -24,8 +24,6 @@ export interface AddonsInput {
   readonly stages: Stages;
   /** The add-ons that have an object which waits for a dependency. */
   readonly delayed?: ReadonlySet<string>;
-  /** See {@link mistypedAddons}. */
-  readonly mistyped?: ReadonlySet<string>;
   /** The add-ons with an edit that has not reached the engine. */
   readonly edited?: readonly (string | undefined)[];
   /** The fields of an add-on's status that come from its record in the state. */
@@ -69,7 +67,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         objects,
         converged,
         ready,
-        ...stageReport({ ...stage, name, asDeclared }, input),
+        ...stageReport(name, stage, input),
         ...(stage.stage === "hooks" && files?.hook && { hook: files.hook }),
         ...versions,
         ...(errorDigest && ["broken", "failed"].includes(state) && { errorDigest }),
@@ -81,7 +79,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
 
 /** Everything that counts towards the state of each add-on. An add-on without any part is not listed. */
 function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> {
-  const { files, engine, known, stages, mistyped = [], delayed = [], edited = [] } = input;
+  const { files, engine, known, stages, delayed = [], edited = [] } = input;
   const parts = new Map<string, Part[]>();
   const add = (addon: string | undefined, part: Part): void => {
     if (addon === undefined) return;
@@ -93,9 +91,7 @@ function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> 
   for (const { addon } of engine.kept.filter(isHeld)) add(addon, { ...outOfSync("failed"), isHeld: true });
   const failed = [
     ...[...engine.failures.keys(), ...engine.blocked.keys()].map((key) => known.addonOf(key)),
-    ...addonsIn(stages, "rolled-back"),
-    ...addonsIn(stages, "failed"),
-    ...mistyped,
+    ...[...stages].flatMap(([name, each]) => (hasFailed(each) ? name : [])),
   ];
   const progressing = [
     ...engine.waiting.flatMap(({ live, reason }) => (reason === undefined ? [] : known.addonOf(live.key))),
@@ -107,8 +103,11 @@ function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> 
   ];
   for (const name of failed) add(name, outOfSync("failed"));
   for (const name of progressing) add(name, outOfSync("progressing"));
-  for (const [name, part] of [...unmanagedParts(input), ...emptyParts(input)]) add(name, part);
-  for (const name of addonsIn(stages, "control-error")) parts.get(name)?.push(outOfSync("failed"));
+  // A package may have no files with objects, for example if it is unmanaged or has only hooks.
+  for (const { name, state, objects } of input.packages)
+    if (state === "unmanaged" || (state === "current" && objects.length === 0))
+      add(name, { state: "ready", objects: 0, converged: 0, ready: 0 });
+  for (const [name, { stage }] of stages) if (stage === "control-error") parts.get(name)?.push(outOfSync("failed"));
   return parts;
 }
 
@@ -131,15 +130,14 @@ function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<
 
 /** Which version of an add-on is active, and why. */
 function stageReport(
-  own: AddonStage & Pick<AddonStatus, "name" | "asDeclared">,
+  name: string,
+  { stage, reason, isBlocked, revision, renamedTo }: AddonStage,
   input: AddonsInput,
 ): Pick<AddonStatus, "stage" | "message" | "pending" | "blocked" | "revision" | "renamedTo"> {
-  const { name, stage, reason, isBlocked, revision, renamedTo } = own;
   // Check whether the add-on waits for a dependency or has an unhealthy upgrade, even if the source's version is already
   // active. Individual objects may still be waiting, and the upgrade may not be healthy yet.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
-  const message =
-    stage === "unmanaged" ? describeUnmanaged(own.asDeclared) : (wait ?? describeUpgrade(name, input) ?? reason);
+  const message = wait ?? describeUpgrade(name, input) ?? reason;
   return {
     stage: wait === undefined ? stage : "waiting",
     ...(message !== undefined && { message }),
@@ -148,31 +146,6 @@ function stageReport(
     ...(revision !== undefined && { revision }),
     ...(renamedTo && { renamedTo }),
   };
-}
-
-/**
- * Status entries for packages without objects, such as a chart with only hooks. The other entries are derived from file
- * statuses, which these packages do not have.
- */
-function emptyParts({ packages }: AddonsInput): readonly (readonly [string, Part])[] {
-  const empty = packages.filter(({ state, objects }) => state === "current" && objects.length === 0);
-  return empty.map(({ name }) => [name, { state: "ready", objects: 0, converged: 0, ready: 0 }]);
-}
-
-/** Status entries for packages with `spec.mode: Unmanaged`. Such a package is in sync once all of its objects are orphaned. */
-function unmanagedParts({ stages, known }: AddonsInput): readonly (readonly [string, Part])[] {
-  return addonsIn(stages, "unmanaged").map((name) => {
-    const isOutOfSync = [...known.objects].some(
-      ({ live, decision }) => live?.package === name && decision.kind === "candidate",
-    );
-    return [name, { state: isOutOfSync ? "progressing" : "ready", objects: 0, converged: 0, ready: 0, isOutOfSync }];
-  });
-}
-
-function describeUnmanaged(isOrphaned: boolean): string {
-  return isOrphaned
-    ? "unmanaged: you can remove its folder"
-    : "its objects are not all orphaned yet: keep its folder, and end any pause";
 }
 
 function describeWait(name: string, { dependencies = [] }: AddonsInput): string | undefined {

@@ -14,18 +14,15 @@ import { compareText, parseRefKey, refKey } from "../../../object/index.ts";
 import { adviceOn } from "../candidates/contested.ts";
 import type { DesiredAddons } from "../candidates/labels.ts";
 import { UNLABELLED_ADVICE } from "../candidates/labels.ts";
-import type { PackageView } from "../candidates/package-view.ts";
-import type { DependencyReport } from "../health/dependencies.ts";
 import { failureText } from "../health/failure-text.ts";
-import type { UpgradeReport } from "../health/upgrade-facts.ts";
 import { addonAt, isAddonFile } from "../state/addon.ts";
 import { hostOf } from "../state/identity.ts";
 import { groupedAddons } from "./addon-groups.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
-import type { Stages } from "./stages.ts";
-import { type AddonsInput, addonStatuses, mistypedAddons } from "./status-addons.ts";
+import { hasFailed, type Stages } from "./stages.ts";
+import { type AddonsInput, addonStatuses } from "./status-addons.ts";
 import { byUrgency, type FilesInput, fileStatuses, type KnownObjects } from "./status-files.ts";
 import type {
   HeldChangeReport,
@@ -57,7 +54,7 @@ const MAX_MESSAGE = 1_000;
 const NO_STAGES: Stages = new Map();
 
 /** The data from which a status is built. */
-export interface StatusInput {
+export interface StatusInput extends Partial<Omit<AddonsInput, "files" | "known">> {
   readonly set: string;
   readonly instance: string;
   readonly path: string;
@@ -71,8 +68,6 @@ export interface StatusInput {
   readonly hold?: PinReport | undefined;
   readonly pins?: readonly PinReport[];
   readonly suspended?: PinReport | undefined;
-  readonly packages?: readonly PackageView[] | undefined;
-  readonly stages?: Stages;
   /** The edits that wait for the end of a pause. */
   readonly pausedEdits?: readonly StatusObject[];
   /** Errors that belong to no single file, such as an invalid entry in the control ConfigMap. */
@@ -80,13 +75,6 @@ export interface StatusInput {
   /** Changes that need a confirmation but that the engine does not track, such as removing all overrides. */
   readonly heldChanges?: readonly HeldChangeReport[];
   readonly pauses?: readonly PauseReport[];
-  /** See `AddonsInput`. */
-  readonly delayed?: ReadonlySet<string>;
-  readonly dependencies?: readonly DependencyReport[];
-  readonly upgrades?: readonly UpgradeReport[];
-  readonly warnings?: AddonsInput["warnings"];
-  readonly edited?: readonly string[];
-  readonly recordOf?: NonNullable<AddonsInput["recordOf"]>;
   /** The engine does not have the result of the newest files or state yet. */
   readonly isCatchingUp?: boolean;
   /** Needed for the status of each file. */
@@ -132,22 +120,11 @@ export function statusReport(input: StatusInput): StatusReport {
     );
   const held = withHeldChanges(heldReport(engine.kept, engine.failures, engine.waiting), input.heldChanges);
   const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
-  const mistyped = mistypedAddons(engine, addons?.omitted);
-  const byAddon =
-    overview === undefined || input.isUrgentOnly
-      ? []
-      : byUrgency(
-          addonStatuses({
-            ...input,
-            files,
-            engine,
-            known: overview.known,
-            packages,
-            stages,
-            mistyped,
-            edited: [...(input.edited ?? []), ...pausedEdits.map(({ addon }) => addon)],
-          }).map(shortened),
-        );
+  const edited = [...(input.edited ?? []), ...pausedEdits.map(({ addon }) => addon)];
+  const known = input.isUrgentOnly ? undefined : overview?.known;
+  const byAddon = byUrgency(known ? addonStatuses({ ...input, files, known, packages, stages, edited }) : []).map(
+    shortened,
+  );
   const lists = {
     addons: input.isComplete ? byAddon : within(byAddon, BUDGET.addons),
     objects: within(objects, BUDGET.objects),
@@ -160,7 +137,7 @@ export function statusReport(input: StatusInput): StatusReport {
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
   const isReady = files.every((file) => file.ready === file.objects);
   const factsWith = (errors: number): ReturnType<typeof factsOf> =>
-    factsOf(declaredPhase(input, errors + mistyped.size > 0), engine.isSynced && isReady);
+    factsOf(declaredPhase(input, errors > 0), engine.isSynced && isReady);
   const facts = factsWith(problems.length);
   // Whether the OCI tag could not be checked, for `onlyCheckFails`. Always false on a leader with outdated files. Such a
   // leader does not have the active artifact, so it cannot tell whether that artifact is fully applied.
@@ -239,8 +216,7 @@ function declaredPhase(input: StatusInput, hasErrors: boolean): string {
   if (!engine.isSynced) return "starting";
   const all = [...stages.values()];
   const problems = engine.failures.size + engine.blocked.size + engine.conflicts.size + engine.unavailable.size;
-  const hasFailed = all.some(({ stage }) => stage === "failed" || stage === "rolled-back");
-  if (problems > 0 || engine.kept.some(isHeld) || hasErrors || hasFailed) return "degraded";
+  if (problems > 0 || engine.kept.some(isHeld) || hasErrors || all.some(hasFailed)) return "degraded";
   const listed = new Set(pausedEdits.map(({ addon }) => addon));
   const isUnderWay = [...stages].some(
     ([name, each]) => each.isUnderWay && !(each.stage === "paused" && listed.has(name)),
