@@ -46,7 +46,15 @@ function findingsWith({ other, reason = { kind: "paused" }, afterMs = 0, ...fiel
   const none = new Set();
   const requests = { pins: new Map(), pausedAddons: none, pausedFiles: none, pausedObjects: none, invalid: none };
   const situation = { state, requests, cluster: { stampOn: () => undefined }, leader: { nodes: new Map() } };
-  const view = { state, situation, isLoaded: true, isDeclared: true, keyOf: String, choiceOf: () => ({ reason }) };
+  const view = {
+    control: {},
+    state,
+    situation,
+    isLoaded: true,
+    isDeclared: true,
+    keyOf: String,
+    choiceOf: () => ({ reason }),
+  };
   const engine = { desired: desiredSet([]), object: () => ({ live: OLD }) };
   const [clock, tracked] = [new ManualClock(), new Inventory()];
   tracked.advance(engine.desired, clock.monotonic() - afterMs);
@@ -74,7 +82,7 @@ it.each<[string, Given]>([
 });
 
 it.each<[string, Given, string, string]>([
-  ["a later edit is paused", { other: edited(7) }, "change-incomplete", "add-on new.yaml is paused"],
+  ["a later edit is paused", { other: edited(7) }, "change-incomplete", "keelson unpause new.yaml"],
   ["the same change broke a file", { other: edited(5, "new.yaml is broken") }, "doubtful-source", "new.yaml is broken"],
   ["the same change added an empty file", { suspects: { "it is empty": 5 } }, "doubtful-source", "it is empty"],
   [

@@ -1,7 +1,8 @@
 // Says why an add-on does not run its files.
 import { type ObjectRow, takenAddress } from "../../../engine/index.ts";
 import { describeRef, parseRefKey } from "../../../object/index.ts";
-import { activeOf, type Member, memberOf, type Named, pinOf, type Reason } from "../core/index.ts";
+import { activeOf, type Member, memberOf, type Named, type Reason } from "../core/index.ts";
+import { whyStuck } from "../cycle/why.ts";
 import type { RemovalsPorts } from "./ports.ts";
 
 /** One thing that an add-on has yet to do. */
@@ -18,26 +19,13 @@ export interface Obstacle {
 
 type Progress = readonly [Obstacle["state"], string];
 
-/** The reasons of a choice that only a user can end. */
-const STUCK: Partial<Record<Reason["kind"], string>> = {
-  paused: "is paused",
-  "invalid-request": "has an invalid entry in the control ConfigMap",
-  "pin-expired": "is pinned to a revision that is no longer stored",
-  "pin-refused": "is pinned to a revision that would replace a generated value",
-  rejected: "has a rejected version: keelson resume allows it",
-  lagging: "is not rendered, because the leader lacks its files",
-};
-
 /** What keeps an add-on from running its files, or its pinned version. Never empty. */
 export function obstaclesOf(ports: RemovalsPorts, subject: Named, isKnown: boolean): readonly Obstacle[] {
   const { view } = ports;
   const reason = view.choiceOf(subject.name)?.reason ?? { kind: "current" };
   const title = `${isPackage(subject) ? "package" : "add-on"} ${subject.name}`;
-  const pin = pinOf(view.situation, subject.name);
-  if (!isKnown && reason.kind === "pinned")
-    return [{ state: "failed", reason: `${title} is pinned to revision ${pin}` }];
-  const stuck = reason.kind === "conflict" ? describeConflict(reason) : STUCK[reason.kind];
-  if (stuck !== undefined) return [{ state: "failed", reason: `${title} ${stuck}` }];
+  const stuck = isKnown && reason.kind === "pinned" ? undefined : whyStuck(view, subject.name);
+  if (stuck !== undefined) return [{ state: "failed", reason: `${title} is ${stuck}` }];
   if (reason.kind === "dependency")
     return [{ state: "waiting", reason: `${title} waits for a dependency`, isDependency: true }];
   const isActive = reason.kind === "current" || reason.kind === "pinned" || reason.kind === "hooks";
@@ -50,10 +38,6 @@ export function obstaclesOf(ports: RemovalsPorts, subject: Named, isKnown: boole
 /** Whether the add-on's last valid files, or else its files with an error, are a package. */
 export function isPackage({ name, addon }: Named): boolean {
   return addon.settings.folder !== undefined || /^[^./]+$/.test(name);
-}
-
-function describeConflict({ key, owner }: { readonly key: string; readonly owner: string }): string {
-  return `waits for ${describeRef(parseRefKey(key))}, which ${owner} keeps`;
 }
 
 function ofPackage({ packages, isPlan }: RemovalsPorts, { name, addon }: Named, kind: Reason["kind"]): Obstacle {
