@@ -177,14 +177,19 @@ export class AddonLoop {
     this.#wake();
   }
 
-  /** Deletes the stores of an earlier release, if the process that converted them was stopped before it could. */
-  async finishConversion(control: OwnConfigMap | undefined, { client, signal }: Term): Promise<void> {
-    const { keeper, names } = this.parts;
-    if (!isConverting(control) || !keeper.isLoaded || keeper.isImported) return;
-    const revisionNamespace = this.#options.revisions?.namespace ?? SYSTEM_NAMESPACE;
-    await finishConversion({ client, names, revisionNamespace }, signal).catch((error: unknown) =>
-      this.#onFailure(error),
+  /** Deletes the stores of an earlier release once their conversion is stored. Does nothing outside a term. */
+  async finishConversion(control: OwnConfigMap | undefined): Promise<void> {
+    const [{ keeper, names }, term] = [this.parts, this.#term];
+    if (!isConverting(control) || term?.signal.aborted !== false) return;
+    const ports = {
+      client: term.client,
+      names,
+      revisionNamespace: this.#options.revisions?.namespace ?? SYSTEM_NAMESPACE,
+    };
+    const isStored = await this.#steps.cycle.exclusively(
+      async () => keeper.isLoaded && !keeper.isImported && !keeper.isUnstored,
     );
+    if (isStored) await finishConversion(ports, term.signal).catch((error: unknown) => this.#onFailure(error));
   }
 
   /** Called with the control ConfigMap. */

@@ -173,7 +173,9 @@ export class AddonController {
       // A new ConfigMap waits for this answer too, because it may lack entries of the deleted one.
       if ((await isKept) && own === undefined) return;
       const complete = own && lost.withLostEntries(own);
-      if (this.#control === own) await loop.onControl(parseControl(complete));
+      if (this.#control !== own) return;
+      await loop.onControl(parseControl(complete));
+      await loop.finishConversion(own);
     };
     const onUnavailable = (error: KeelsonError): void => this.#onUnwatched(names.controlConfigMap, error);
     watchControl(
@@ -327,7 +329,7 @@ export class AddonController {
     await this.#restore(loop, stored, signal);
     if (saved !== undefined) engine.remember(saved);
     await loop.begin(term);
-    await loop.finishConversion(this.#control, term);
+    await loop.finishConversion(this.#control);
   }
 
   /**

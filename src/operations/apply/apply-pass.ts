@@ -10,6 +10,7 @@ import {
   namesOf,
   type ProblemReport,
   parseControl,
+  readOwn,
   SetClaim,
   untilIdle,
   watchControl,
@@ -201,8 +202,11 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   }
   parts.keeper.isPreview = false;
   await new FenceKeeper({ client, names: parts.names, changeLog }).keep(opened.control, signal);
+  const isImported = parts.keeper.isImported;
   await loop.begin(term);
-  await loop.finishConversion(opened.control, term);
+  await loop.finishConversion(
+    isImported ? await readOwn(client, parts.names.controlConfigMap, signal) : opened.control,
+  );
   await renderNow(opened, execution);
   await watchIfWaiting(opened, execution);
   const planned = parts.engine.plan();

@@ -6,7 +6,6 @@ import {
   heldChangesOf,
   heldReport,
   lagOf,
-  mistypedAddons,
   type ProblemReport,
   pinsOf,
   problemReports,
@@ -14,7 +13,7 @@ import {
   stagesOf,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
-import { type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
+import type { EngineStatus, Plan } from "../../engine/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../../source/index.ts";
@@ -42,7 +41,7 @@ export function reportApply(
     ...rolledBack(parts),
     ...problemReports(directory.snapshot, status, errorsOf(parts)),
   ];
-  if (awaitsReadiness && problems.length === 0) problems.push(...hiddenObjects(status, directory));
+  if (awaitsReadiness && problems.length === 0) problems.push(...hiddenObjects(parts));
   for (const { addon, reason, suspended = "--timeout ended before its rollback time" } of health.upgrades)
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
@@ -113,17 +112,10 @@ function unfinishedWaits({ health, pipeline }: SetParts): readonly ProblemReport
  * Reports objects that keep an earlier version because their manifests are not applied, although no file has an error: a file
  * is empty, or a label is mistyped. `keelson wait` fails for them too.
  */
-function hiddenObjects(status: EngineStatus, { addons }: OpenLoop["directory"]): readonly ProblemReport[] {
-  const hidden = status.kept.filter((each) => each.isHidden === true && isHeld(each));
-  const messages = [
-    ...new Set(
-      hidden.flatMap(({ filter, findings }) => (filter === "doubtful-source" ? (findings?.[0]?.message ?? []) : [])),
-    ),
-    ...[...mistypedAddons(status, addons.omitted)].map(
-      (addon) => `a manifest of ${addon} was skipped: correct its mode label`,
-    ),
-  ];
-  return messages.map((message) => ({ ...NO_PLACE, message }));
+function hiddenObjects({ cycle }: SetParts): readonly ProblemReport[] {
+  return [...cycle.state.addons.values()].flatMap(({ source }) =>
+    source?.error === undefined ? [] : { ...NO_PLACE, message: source.error },
+  );
 }
 
 function unreadyProblems(parts: SetParts): readonly ProblemReport[] {

@@ -11,27 +11,16 @@ export interface PackageView extends PackageContent {
   readonly name: string;
   /** A digest of the inputs for rendering the package's current files. */
   readonly input: Digest;
-  /** A digest of the package's files alone, without values from the cluster. It is the same on every node. */
-  readonly filesInput: Digest;
-  /** The ConfigMaps and Secrets that the package reads values from. */
-  readonly valuesFrom: readonly Pick<ObjectRef, "kind" | "name">[];
-  /** The input of the active render. Undefined if no render is active. */
-  readonly rendered: Digest | undefined;
   /**
    * - `current`: the active version was rendered from the package's current files.
    * - `rendering`: the files have changed, and will be rendered shortly unless the package is pinned.
-   * - `progressing`: the package waits for something that can take long: a hook, or the reason in `waitsFor`.
+   * - `progressing`: the package waits for something that can take long: a hook, a dependency or a user.
    * - `failed`: the last good version stays active.
    * - `unmanaged`: the package's objects are orphaned.
    */
   readonly state: "current" | "rendering" | "progressing" | "failed" | "unmanaged";
   /** The error message, or a description of what the package is waiting for. */
   readonly message?: string | undefined;
-  /**
-   * Why the package's files are not active yet. `rejected` means that this version was rolled back before, and waits
-   * until a user resumes the add-on.
-   */
-  readonly waitsFor?: "rejected" | "dependency" | "pause" | "orphaning" | undefined;
   /** The object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
   readonly chart?: ChartVersion | undefined;

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { type Digest, haveSameItems } from "../../../object/index.ts";
+import { haveSameItems } from "../../../object/index.ts";
 import { withPackages } from "../../../source/index.ts";
 import type { HeldOverrides, OverrideStage, OverrideStagePorts, StoredText } from "../overrides/index.ts";
 import type { OwnConfigMap } from "../state/own-config-map.ts";
@@ -50,9 +50,7 @@ export interface AddonSnapshot {
   readonly heldOverrides?: HeldOverrides | undefined;
   /** The directories of overrides that take effect, environments included. */
   readonly overrideRoots?: readonly string[] | undefined;
-  /** The digest of the overrides of objects; undefined if there are none. */
-  readonly overridesDigest?: Digest | undefined;
-  /** Those overrides, as the state stores them. */
+  /** The overrides of objects, as the state stores them. */
   readonly overrides?: StoredText | undefined;
 }
 
@@ -174,16 +172,6 @@ export class Pipeline {
     return this.#overrides?.mergeInto(objects) ?? objects;
   }
 
-  /**
-   * Digests of the overrides that target objects. The first is of the active overrides. The others are of the overrides
-   * stored in the cluster, including their earlier versions.
-   */
-  async overrideDigests(signal: AbortSignal): Promise<readonly (Digest | undefined)[]> {
-    const stored = (await this.#ports.overrides.store.read(signal))?.overrides;
-    const earlier = stored === undefined ? [] : (await loadOverrides()).storedDigestsOf(stored.files, stored.digests);
-    return [this.#current?.overridesDigest, ...earlier];
-  }
-
   /** Whether the stored overrides or the environment could not be read or written. */
   get hasStoreError(): boolean {
     return (this.#overrides?.storeError ?? this.#environment.storeError) !== undefined;
@@ -248,7 +236,6 @@ export class Pipeline {
       staleOverrides: overridden?.stale ?? new Set(),
       heldOverrides: overridden?.held,
       overrideRoots: overridden?.roots,
-      overridesDigest: overridden?.digest,
       overrides: overridden?.stored,
     };
     // Stay stale if the result is not taken, so that the next call tries again.

@@ -2,7 +2,7 @@
 import { type PausedUntil, UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
 import { refKey } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
-import { stampOf } from "../core/index.ts";
+import { isAheadOfState } from "../core/index.ts";
 import type { SetView } from "../cycle/view.ts";
 import type { Packages } from "../install/packages.ts";
 
@@ -35,7 +35,8 @@ export function suspendedBy(
   return (ref, file = "", of) => {
     if (of?.digest === undefined) return undefined;
     const live = view.rowOf(refKey(ref))?.live;
-    const isAhead = live?.unsaved !== undefined && live.unsaved === stampOf(view.state) && live.applied !== of.digest;
+    const isAhead =
+      live?.unsaved !== undefined && live.applied !== of.digest && isAheadOfState(view.situation, live.key);
     if ((isUnchecked || isAhead) && !isWritingUnsaved) return UNTIL_PACKAGE_PROCEEDS;
     const hold = byName.get(of.addon ?? "");
     if (hold === undefined || isFromCrds({ origin: { file } }) || ref.kind === "Namespace") return undefined;

@@ -23,7 +23,7 @@ export function accept(draft: Draft, files: Files): void {
   const suspects = Object.fromEntries(
     (files.suspects ?? []).map((fault) => [fault, draft.state.suspects?.[fault] ?? generation]),
   );
-  draft.set({ generation, digest, content, source, mounts, suspects, doubt, isEmptied: undefined });
+  draft.set({ generation, digest, content, source, mounts, suspects, doubt, isEmptied: files.declaresNothing });
 
   for (const [name, addon] of [...draft.state.addons])
     if (addon.source !== undefined && !files.addons.has(name))

@@ -56,8 +56,8 @@ export function advance(situation: Situation, scope?: Scope): State {
 /** If the accepted files return, nothing was lost. */
 function noteEmptied(draft: Draft): void {
   const { situation, state } = draft;
-  if (state.isEmptied === true ? hasAcceptedFiles(situation) : isEmptied(situation))
-    draft.set({ isEmptied: state.isEmptied !== true });
+  const isBack = hasAcceptedFiles(situation) && situation.leader.files?.declaresNothing !== true;
+  if (state.isEmptied === true ? isBack : isEmptied(situation)) draft.set({ isEmptied: state.isEmptied !== true });
 }
 
 /** Only a leader that has the accepted files can tell that their copy has ended. */

@@ -6,13 +6,12 @@ import { isJobObsolete } from "./hooks.ts";
 import { mustAccept } from "./lag.ts";
 import { type Verdict, verdictOn } from "./removal.ts";
 import type { RenderRequest } from "./renders.ts";
-import { isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
+import { named, type Situation } from "./situation.ts";
 import type { Hook } from "./state.ts";
 import { type AddonName, activeOf, type Member, memberOf, type ObjectKey, type State } from "./state.ts";
 import { deleteHookOf, uninstallVerdict } from "./uninstall.ts";
-import { isInSync, isRefreshPending, isRejected } from "./wanted.ts";
 
-/** Work on a package. Writes and deletions of objects are the engine's: see {@link writeOf} and {@link pruneOf}. */
+/** Work on a package. Writes and deletions of objects are the engine's: see {@link pruneOf}. */
 export type Task =
   | { readonly kind: "render"; readonly addon: AddonName; readonly request: RenderRequest }
   | { readonly kind: "start-hook"; readonly addon: AddonName; readonly hook: Hook }
@@ -35,42 +34,6 @@ export function tasksOf(
   });
 }
 
-/** The manifest that has to be applied to an object now, to create it, update it or revert drift. */
-export function writeOf(situation: Situation, key: ObjectKey): Member | undefined {
-  const item = situation.state.inventory.get(key);
-  const [member, owner] = [memberOf(item), named(situation.state, item?.addon)];
-  if (member === undefined || owner === undefined || isInSync(situation, key, member) || !isUsable(situation))
-    return undefined;
-  const waits =
-    isPaused(situation, owner, [key, member]) ||
-    isLeftToHook(situation, owner, member) ||
-    isLeftToRefresh(situation, owner, member) ||
-    isAheadOfState(situation, key);
-  return waits ? undefined : member;
-}
-
-function isPaused(situation: Situation, { name }: Named, [key, member]: readonly [ObjectKey, Member]): boolean {
-  return situation.requests.pausedAddons.has(name) || isObjectPaused(situation, key, member);
-}
-
-/** A pre hook may scale down or delete the old objects, but needs CRDs and Namespaces. A rollback does not wait for it. */
-function isLeftToHook(situation: Situation, { name }: Named, { role }: Member): boolean {
-  const job = situation.cluster.jobs.get(name);
-  return (
-    job?.status === "running" &&
-    job.phase === "pre" &&
-    role !== "crd" &&
-    role !== "namespace" &&
-    pinOf(situation, name) === undefined
-  );
-}
-
-/** A user may have edited or deleted a Secret so that the refresh looks up a new value. Reverting that would lose it. */
-function isLeftToRefresh(situation: Situation, owner: Named, { isGenerated }: Member): boolean {
-  if (isGenerated !== true || !isRefreshPending(situation, owner)) return false;
-  return pinOf(situation, owner.name) === undefined && !isRejected(situation, owner);
-}
-
 /** Why a live object of the set is not deleted now. Undefined if only the prune rules about the cluster can still keep it. */
 export function pruneOf(situation: Situation, key: ObjectKey): Verdict | undefined {
   const item = situation.state.inventory.get(key);
@@ -79,20 +42,21 @@ export function pruneOf(situation: Situation, key: ObjectKey): Verdict | undefin
   return verdictOn(situation, key) ?? uninstallVerdict(situation, key);
 }
 
-/** Identifies the accepted source that an unsaved write has overtaken. */
-export function stampOf({ generation, digest }: State): string {
-  return `${generation} ${digest}`;
+/** Identifies the accepted source that an unsaved write has overtaken, and the node whose files did. */
+export function stampOf({ state, leader }: Situation): string {
+  return `${state.generation} ${state.digest} ${leader.node ?? ""}`;
 }
 
-/** An object with the state's stamp has newer content than the state. It stays until the next generation. */
-function isAheadOfState({ state, cluster }: Situation, key: ObjectKey): boolean {
+/** Whether another node has written newer content than the state has. That stays until the next generation. */
+export function isAheadOfState(situation: Situation, key: ObjectKey): boolean {
+  const { state, cluster } = situation;
   const stamp = cluster.stampOn(key);
-  return stamp !== undefined && stamp === stampOf(state);
+  return stamp?.startsWith(`${state.generation} ${state.digest} `) === true && stamp !== stampOf(situation);
 }
 
 /**
  * The manifests to apply while the state cannot be written, so that plain files or a rollback can fix a webhook which rejects
- * it. Each object must get the {@link stampOf} the stored state. Packages and deletions wait.
+ * it. The objects of new files must get the {@link stampOf} this leader. Packages and deletions wait.
  */
 export function unsavedMembers(situation: Situation): ReadonlyMap<ObjectKey, Member> {
   if (!mustAccept(situation) && !isUsable(situation)) return new Map();

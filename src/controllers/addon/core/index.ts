@@ -3,7 +3,7 @@
  *
  * The leader accepts its files, chooses each add-on's version, and applies the result. `advance` and `withRenders` return
  * the next state, which must be stored, with the previous one as its precondition, before anything follows from it.
- * `tasksOf`, `writeOf` and `pruneOf` say what follows. Nothing here reads a file or a clock, makes a request, or remembers
+ * The inventory, `tasksOf` and `pruneOf` say what follows. Nothing here reads a file or a clock, makes a request, or remembers
  * anything between two calls, so a restart changes nothing, and a plan is the same calls on a copy.
  *
  * Rendering, merging, the rules about Pods and the prune rules about the cluster are inputs: see `Situation`.
@@ -12,7 +12,7 @@ export { advance, isUsable, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
 export { type Choice, choose, type Reason } from "./choose.ts";
 export { Draft } from "./draft.ts";
-export { pruneOf, stampOf, type Task, tasksOf, unsavedMembers, writeOf } from "./effects.ts";
+export { isAheadOfState, pruneOf, stampOf, type Task, tasksOf, unsavedMembers } from "./effects.ts";
 export { skipHooks } from "./hooks.ts";
 export { claimOf, hasAcceptedFiles, isEmptied, mustAccept, nodesAhead, reportOf } from "./lag.ts";
 export { manifestsOf } from "./manifests.ts";

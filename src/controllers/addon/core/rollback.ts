@@ -89,10 +89,10 @@ function isTarget(situation: Situation, entry: Entry): boolean {
 }
 
 /** The entry to which an automatic rollback would return if the active version failed now. */
-export function fallbackOf(situation: Situation, subject: Named): Entry | undefined {
+export function fallbackOf(_: Situation, subject: Named): Entry | undefined {
   const { history } = subject.addon;
   const fallback = history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy);
-  if (fallback === undefined || !isInstalled(fallback.version) || !isOnProbation(situation, subject)) return undefined;
+  if (fallback === undefined || !isInstalled(fallback.version) || !isOnProbation(subject)) return undefined;
   return differsOnlyInMode(activeOf(subject.addon), fallback.version) ? undefined : fallback;
 }
 
@@ -101,18 +101,18 @@ function differsOnlyInMode(a: Version, b: Version): boolean {
   return a.render === b.render && a.content === b.content;
 }
 
-/** Neither a rollback nor a version that a user has resumed is rolled back. */
-function isOnProbation({ requests }: Situation, { addon }: Named): boolean {
+/** A rollback is not rolled back. */
+function isOnProbation({ addon }: Named): boolean {
   const { version, restores } = addon.history.at(-1) ?? {};
   if (version === undefined || !addon.settings.rollsBack) return false;
-  return isInstalled(version) && restores === undefined && !requests.allowed.has(version.content);
+  return isInstalled(version) && restores === undefined;
 }
 
 /** If the active version has failed, rejects its content and activates the last healthy one. */
 export function rollBackFailed(draft: Draft, subject: Named): void {
   const { situation, state } = draft;
   const [active, fallback] = [subject.addon.history.at(-1), fallbackOf(situation, subject)];
-  if (active === undefined || fallback?.until === undefined || isLeftToUser(situation, subject.name)) return;
+  if (active === undefined || fallback?.until === undefined || isLeftToUser(situation, subject)) return;
   const target = fallback.until - 1;
   if (situation.cluster.healthOf(subject.name, active.revision) !== "failed" || isRefused(situation, fallback, target))
     return;
@@ -126,6 +126,8 @@ export function rollBackFailed(draft: Draft, subject: Named): void {
   activate(draft, { ...activation, automatic: situation.cluster.failureOf?.(subject.name) });
 }
 
-function isLeftToUser(situation: Situation, name: AddonName): boolean {
+/** A version that a user has resumed is not rolled back again. */
+function isLeftToUser(situation: Situation, { name, addon }: Named): boolean {
+  if (situation.requests.allowed.has(activeOf(addon).content)) return true;
   return pinOf(situation, name) !== undefined || isFrozen(situation, name);
 }

@@ -109,6 +109,8 @@ export interface Files {
   readonly source?: string | undefined;
   readonly mounts?: readonly string[] | undefined;
   readonly suspects?: readonly string[] | undefined;
+  /** Not one object can be read. If only errors hide them, it is accepted, but counts as having been empty. */
+  readonly declaresNothing?: boolean | undefined;
   /** Accept it even if it has no add-on, because an override has disabled the last one or a user has confirmed that. */
   readonly isEmptyMeant?: boolean | undefined;
   /** For a plain add-on with an error, `plain` has its readable objects. */

@@ -10,6 +10,7 @@ import {
   type HookPhase,
   isInstalled,
   type Member,
+  memberOf,
   NO_OVERRIDES,
   NO_VERSION,
   type ObjectKey,
@@ -115,8 +116,19 @@ export function isApplied(situation: Situation, addon: Addon): boolean {
     activeOf(addon).manifests,
     (key, member) =>
       member.error === undefined &&
-      (member.isUnread === true || situation.cluster.willApply?.(key) === true || isInSync(situation, key, member)),
+      (member.isUnread === true ||
+        situation.cluster.willApply?.(key) === true ||
+        isInSync(situation, key, sharedAs(situation, addon, [key, member]))),
   );
+}
+
+/** The manifest of another owner stands in for one that yields to it, or is alike. */
+function sharedAs({ state, areAlike }: Situation, addon: Addon, [key, member]: readonly [ObjectKey, Member]): Member {
+  const item = state.inventory.get(key);
+  const kept = memberOf(item);
+  if (kept === undefined || kept.digest === member.digest || state.addons.get(item?.addon ?? "") === addon)
+    return member;
+  return member.isYielding === true || areAlike?.(kept, member) === true ? kept : member;
 }
 
 /** Whether the objects of an add-on's files are known. */

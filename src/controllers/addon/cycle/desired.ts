@@ -8,7 +8,6 @@ import {
   type Addon,
   activeOf,
   isEmptied,
-  isRejected,
   type Member,
   memberOf,
   mustAccept,
@@ -31,32 +30,42 @@ export interface DesiredFacts {
 
 type View = Pick<SetView, "situation" | "offered" | "manifestOf" | "isLoaded">;
 
-/** The objects to reconcile, by their keys in the state. */
-export function declaredOf(view: View, { unsaved, withheld }: DesiredFacts): Map<string, Declared> {
+/** The objects to reconcile, by their keys in the state. A later entry replaces an earlier one. */
+export function declaredOf(view: View, facts: DesiredFacts): Map<string, Declared> {
   const { situation, offered } = view;
-  const { addons, inventory } = situation.state;
-  const declared = new Map<string, Declared>();
-  const isSourceGone = isEmptied(situation);
   // Nothing is written before the first accept. The engine can compare the files with the cluster meanwhile.
-  if (situation.state.generation === 0 && view.isLoaded && mustAccept(situation))
-    for (const [key, { manifest }] of offered.objects) declared.set(key, declare(manifest));
-  for (const [key, item] of inventory) {
-    const member = memberOf(item);
-    const manifest = member?.isUnread === true || withheld.has(key) ? undefined : view.manifestOf(member);
-    if (manifest === undefined || (isSourceGone && pinOf(situation, item.addon) === undefined)) continue;
-    const isRestored = isRolledBack(situation, item.addon);
-    declared.set(key, declare(manifest, isRestored ? { replaces: offered.objects.get(key)?.manifest } : undefined));
-  }
-  for (const [name, addon] of isSourceGone ? [] : addons)
-    for (const [key, member] of earlyMembers(situation, { name, addon })) {
+  const isNew = situation.state.generation === 0 && view.isLoaded && mustAccept(situation);
+  const early = isEmptied(situation)
+    ? []
+    : [...situation.state.addons].flatMap(([name, addon]) => earlyMembers(situation, { name, addon }));
+  // Every leader sees a pin, so only the objects of new files need a stamp.
+  const marked = (manifest: ManifestObject): ManifestObject =>
+    mustAccept(situation) ? stamped(manifest, stampOf(situation)) : manifest;
+  const entries = (members: Iterable<readonly [string, Member]>, mark = (manifest: ManifestObject) => manifest) =>
+    [...members].flatMap(([key, member]) => {
       const manifest = view.manifestOf(member);
-      if (manifest !== undefined) declared.set(key, declare(manifest));
-    }
-  for (const [key, member] of unsaved) {
-    const manifest = view.manifestOf(member);
-    if (manifest !== undefined) declared.set(key, declare(stamped(manifest, stampOf(situation.state))));
+      return manifest === undefined ? [] : [[key, declare(mark(manifest))] as const];
+    });
+  return new Map([
+    ...(isNew ? [...offered.objects] : []).map(([key, { manifest }]) => [key, declare(manifest)] as const),
+    ...ofInventory(view, facts),
+    ...entries(early),
+    ...entries(facts.unsaved, marked),
+  ]);
+}
+
+function* ofInventory(
+  { situation, offered, manifestOf }: View,
+  { withheld }: DesiredFacts,
+): Iterable<readonly [string, Declared]> {
+  const isSourceGone = isEmptied(situation);
+  for (const [key, item] of situation.state.inventory) {
+    const member = memberOf(item);
+    const manifest = member?.isUnread === true || withheld.has(key) ? undefined : manifestOf(member);
+    if (manifest === undefined || (isSourceGone && pinOf(situation, item.addon) === undefined)) continue;
+    const replaces = offered.objects.get(key)?.manifest;
+    yield [key, declare(manifest, isRolledBack(situation, item.addon) ? { replaces } : undefined)];
   }
-  return declared;
 }
 
 /** The objects of a single file. It is only a part of the set, so it is applied beside the state. Rollbacks still hold. */
@@ -66,22 +75,15 @@ export function declaredInPart({ situation, offered, manifestOf }: View): Map<st
     const item = situation.state.inventory.get(key);
     const name = item?.addon ?? addonOf(manifest);
     const used =
-      isRolledBack(situation, name) || isFrozenByError(situation, name) ? manifestOf(memberOf(item)) : manifest;
+      isRolledBack(situation, name) || situation.requests.invalid.has(name) ? manifestOf(memberOf(item)) : manifest;
     if (used !== undefined) declared.set(key, declare(used));
   }
   return declared;
 }
 
-function isFrozenByError({ requests }: Situation, name: string): boolean {
-  return requests.invalid.has(name);
-}
-
 function isRolledBack(situation: Situation, name: string): boolean {
-  const addon = situation.state.addons.get(name);
-  if (pinOf(situation, name) !== undefined) return true;
   return (
-    addon?.history.at(-1)?.restores !== undefined &&
-    (addon.history.at(-1)?.automatic !== undefined || isRejected(situation, { name, addon }))
+    pinOf(situation, name) !== undefined || situation.state.addons.get(name)?.history.at(-1)?.automatic !== undefined
   );
 }
 

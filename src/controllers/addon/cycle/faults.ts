@@ -1,6 +1,6 @@
 // Finds the faults of a source that could make objects look removed. Pure.
 import { type DesiredSet, describeUnreadable } from "../../../engine/index.ts";
-import { addonOf, type ManifestSnapshot, refOfManifest } from "../../../manifest/index.ts";
+import { addonOf, type ManifestSnapshot } from "../../../manifest/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
 import { DESCRIPTOR_FILE, describedFolders, isInFolder } from "../../../source/index.ts";
 import type { AddonSnapshot } from "../candidates/pipeline.ts";
@@ -27,50 +27,72 @@ const RENDERED = /\/(?:[^/]+\.tgz|kustomization\.ya?ml|Kustomization)$/;
  * while they hide an object that the state has.
  */
 export function faultsOf(source: AddonSnapshot, offered: DesiredSet, state: State): Faults {
-  const { snapshot, packages, rules, addons } = source;
-  const [errors, mentions, suspects] = [new Map<string, string>(), new Map<string, Set<string>>(), new Set<string>()];
-  const isPackage = new Set(packages.map(({ name }) => name));
-  const blame = (addon: string, error: string): void => {
-    if (!isPackage.has(addon) && !errors.has(addon)) errors.set(addon, error);
-  };
-  const mention = (addon: string, { kind, name }: { kind: string | undefined; name: string }): void => {
-    mentions.set(addon, (mentions.get(addon) ?? new Set<string>()).add(`${kind} ${name}`));
-  };
-  const hides = (addon: string, isMeant: (key: string, file: string) => boolean): boolean =>
+  const { snapshot, packages } = source;
+  const hides: Hides = (addon, isMeant) =>
     [...membersOf(state.addons.get(addon))].some(([key, { file }]) => !offered.objects.has(key) && isMeant(key, file));
+  const lost = (state.mounts ?? []).flatMap((folder) =>
+    snapshot.mounts.has(folder) ? [] : lostMount(folder, state, hides),
+  );
+  const all = [...invalidFiles(source, state), ...emptyFiles(source, hides), ...mistypedLabels(source, hides), ...lost];
+  const isPackage = new Set(packages.map(({ name }) => name));
+  const [errors, mentions] = [new Map<string, string>(), new Map<string, Set<string>>()];
+  for (const { addon, message, names } of all) {
+    if (addon === undefined || isPackage.has(addon)) continue;
+    if (!errors.has(addon)) errors.set(addon, message);
+    if (names !== undefined) mentions.set(addon, (mentions.get(addon) ?? new Set<string>()).add(names));
+  }
+  const suspects = [...all.flatMap(({ message, isSuspect }) => (isSuspect ? message : [])), ...straysIn(snapshot)];
+  const mounts = new Set([...snapshot.mounts, ...lost.map(({ folder }) => folder)].filter((folder) => folder !== ""));
+  return { errors, mentions, suspects: [...new Set(suspects)], mounts: [...mounts].sort() };
+}
 
-  for (const problem of snapshot.problems) {
-    const { file, named, identity } = problem;
+/** It is an error of `addon`. `names` is an object that an invalid document names. */
+interface Fault {
+  readonly message: string;
+  readonly addon?: string | undefined;
+  readonly names?: string | undefined;
+  readonly isSuspect?: boolean;
+}
+
+/** Whether the state has such an object in an add-on, and the files do not. */
+type Hides = (addon: string, isMeant: (key: string, file: string) => boolean) => boolean;
+
+function invalidFiles({ snapshot, packages, rules }: AddonSnapshot, state: State): readonly Fault[] {
+  return snapshot.problems.flatMap((problem): Fault | [] => {
+    const [{ file, named, identity = named }, message] = [problem, describeUnreadable(problem.file)];
     const addon = problem.addon ?? (isAddonFile(file) ? addonAt(file, packages) : undefined);
-    if (rules.problems.includes(problem) || (addon === undefined && (!problem.holds || snapshot.failure))) continue;
-    if (addon === undefined) suspects.add(describeUnreadable(file));
-    else blame(state.addons.has(`${addon}/`) ? `${addon}/` : addon, describeUnreadable(file));
-    const document = identity ?? named;
-    if (addon !== undefined && document !== undefined) mention(addon, document);
-  }
-  for (const file of snapshot.blank) {
-    const [addon, fault] = [
-      addonAt(file, packages),
-      `${file} exists but declares nothing: remove the file if that is intended`,
-    ];
-    if (hides(addon, (_, own) => own === file)) blame(addon, fault);
-    if (!isPackage.has(addon)) suspects.add(fault);
-  }
-  for (const { manifest, hint } of addons.omitted) {
-    const [addon, { kind, name }] = [addonOf(manifest), refOfManifest(manifest)];
-    const isMeant = (key: string): boolean => parseRefKey(key).kind === kind && parseRefKey(key).name === name;
-    if (hint !== undefined && hides(addon, isMeant)) blame(addon, `${manifest.origin.file}: ${hint}`);
-  }
-  for (const fault of straysIn(snapshot)) suspects.add(fault);
+    if (rules.problems.includes(problem)) return [];
+    if (addon === undefined) return problem.holds && !snapshot.failure ? { message, isSuspect: true } : [];
+    // A folder that cannot be listed is reported without its slash.
+    const name = state.addons.has(`${addon}/`) ? `${addon}/` : addon;
+    return { message, addon: name, names: identity && `${identity.kind} ${identity.name}` };
+  });
+}
 
-  const mounts = new Set([...snapshot.mounts].filter((folder) => folder !== ""));
-  for (const folder of (state.mounts ?? []).filter((each) => !mounts.has(each)))
-    for (const addon of state.addons.keys()) {
-      if (!hides(addon, (_, file) => isInFolder(file, folder))) continue;
-      mounts.add(folder);
-      blame(addon, `the folder ${folder} is no longer mounted, or its volume is empty: restore it`);
-    }
-  return { errors, mentions, suspects: [...suspects], mounts: [...mounts].sort() };
+function emptyFiles({ snapshot, packages }: AddonSnapshot, hides: Hides): readonly Fault[] {
+  return [...snapshot.blank].map((file) => {
+    const addon = addonAt(file, packages);
+    return {
+      message: `${file} exists but declares nothing: remove the file if that is intended`,
+      addon: hides(addon, (_, own) => own === file) ? addon : undefined,
+      isSuspect: !packages.some(({ name }) => name === addon),
+    };
+  });
+}
+
+function mistypedLabels({ addons }: AddonSnapshot, hides: Hides): readonly Fault[] {
+  return addons.omitted.flatMap(({ manifest, hint }) => {
+    const [addon, { kind, name, origin }] = [addonOf(manifest), manifest];
+    const isMeant = (key: string): boolean => parseRefKey(key).kind === kind && parseRefKey(key).name === name;
+    return hint !== undefined && hides(addon, isMeant) ? { addon, message: `${origin.file}: ${hint}` } : [];
+  });
+}
+
+function lostMount(folder: string, { addons }: State, hides: Hides): readonly (Fault & { readonly folder: string })[] {
+  const message = `the folder ${folder} is no longer mounted, or its volume is empty: restore it`;
+  return [...addons.keys()].flatMap((addon) =>
+    hides(addon, (_, file) => isInFolder(file, folder)) ? { addon, message, folder } : [],
+  );
 }
 
 function membersOf(addon: Addon | undefined): Iterable<readonly [string, { readonly file: string }]> {

@@ -75,6 +75,7 @@ export class FilesBuilder {
       mounts: faults.mounts,
       suspects: faults.suspects,
       isEmptyMeant: addons.input.isEmptyMeant,
+      declaresNothing: offers.size > 0 && reading.offered.objects.size + reading.packages.size === 0,
       addons: offers,
     };
     return snapshot.failure === undefined || files.digest === state.digest ? files : undefined;

@@ -101,13 +101,16 @@ export class StateKeeper {
 
   async #store(next: State, signal: AbortSignal): Promise<State> {
     const { store } = this.#ports;
-    await this.#conversion?.finish((state) => store.save(state, signal), signal);
-    this.#conversion = undefined;
-    return store.save(next, signal).catch((error: unknown) => {
-      this.isUnstored = isKeelsonError(error, "Forbidden") && store.secretNames.length === 0;
-      if (!this.isUnstored) throw error;
-      return withoutRenders(next);
-    });
+    try {
+      await this.#conversion?.finish((state) => store.save(state, signal), signal);
+      this.#conversion = undefined;
+      return await store.save(next, signal);
+    } catch (error) {
+      if (!isKeelsonError(error, "Forbidden") || store.secretNames.length > 0) throw error;
+      const state = withoutRenders(next);
+      [this.isUnstored, this.#conversion] = [true, undefined];
+      return state;
+    }
   }
 
   async #write(signal: AbortSignal, write: (signal: AbortSignal) => Promise<State>): Promise<void> {

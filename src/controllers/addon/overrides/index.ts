@@ -13,7 +13,6 @@
 
 export type { HeldOverrides } from "./absence.ts";
 export { overrideAddons } from "./addons.ts";
-export { storedDigestsOf } from "./digests.ts";
 export { readOverrides } from "./last-good.ts";
 export { layersOf } from "./layers.ts";
 export { overrideObjects } from "./objects.ts";

@@ -9,7 +9,6 @@ import { type Digest, digestOf } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
-import { digestOfPatches, withDigestOf } from "./digests.ts";
 import { type ActiveFiles, isBeingWritten, type ReadOverrides, readOverrides } from "./last-good.ts";
 import { environmentLayer, fileOf, isLocal, type Layer, layersOf, placeOf } from "./layers.ts";
 import { type MergeCache, overrideObjects } from "./objects.ts";
@@ -51,8 +50,6 @@ export interface TakeContext {
 /** The add-on directory after rendering its packages and merging the overrides. */
 interface Overridden {
   readonly snapshot: ManifestSnapshot;
-  /** See {@link digestOfPatches}. */
-  readonly digest: Digest | undefined;
   readonly stored: StoredText | undefined;
   /** Whether an override has disabled an add-on or an object. */
   readonly hasDisabled: boolean;
@@ -91,8 +88,6 @@ export class OverrideStage {
   /** True if the overrides stored in the cluster were not read, because their digest matches the active files. */
   #isCopyCurrent = false;
   #storedDigest: string | undefined;
-  /** The digests of the stored overrides: see {@link withDigestOf}. */
-  #patchDigests: readonly Digest[] = [];
   #isLoaded = false;
   #loadError: string | undefined;
   #saveError: string | undefined;
@@ -235,7 +230,6 @@ export class OverrideStage {
       roots: layers.map(({ root }) => root),
       stale: staleAddons(read, merged),
       held: held && { digest: held.digest, reason: held.reason },
-      digest: digestOfPatches(read.overrides),
       stored: storedText(read.overrides),
       hasDisabled: disabled.size > 0 || merged.objects.length < plain.objects.length,
     };
@@ -261,7 +255,6 @@ export class OverrideStage {
       if (this.#lastGood === undefined || (!this.#isLoaded && this.#taken?.read.problems.length !== 0)) return;
       const { files, mounts } = this.#lastGood;
       const stored = {
-        digests: withDigestOf(files.values(), this.#patchDigests),
         files: new Map([...files].map(([path, { bytes }]) => [path, bytes])),
         mounts,
         generation: this.#generation,
@@ -272,7 +265,7 @@ export class OverrideStage {
       const digest = this.#emptied.length > 0 ? undefined : digestOfFiles(this.#lastGood, this.#environment);
       this.#storedDigest = undefined;
       await this.#ports.store.save(stored, withTimeout(signal, STORE_WITHIN_MS), isLost);
-      [this.#saveError, this.#storedDigest, this.#patchDigests] = [undefined, digest, stored.digests];
+      [this.#saveError, this.#storedDigest] = [undefined, digest];
     };
     await this.#writes.run(write, signal).catch((error: unknown) => {
       if (!signal.aborted) this.#saveError = `cannot store a copy of the overrides: ${messageOf(error)}`;
@@ -343,7 +336,6 @@ export class OverrideStage {
         ] as const;
       });
       const parsed = new Map(files);
-      this.#patchDigests = withDigestOf(parsed.values(), stored.digests);
       // Keep the files in memory if the last write failed: they are newer than the stored copy.
       if (this.#saveError !== undefined) return;
       this.#lastGood = { files: parsed, mounts: stored.mounts };

@@ -2,9 +2,8 @@
 import type { StoredOverrides } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { type Digest, digestOf, parseJson, stringifyJson } from "../../../object/index.ts";
-import { digestOfPatches } from "./digests.ts";
 import { type Overridden, overrideEach } from "./objects.ts";
-import { isForAddon, type Override } from "./override.ts";
+import { isForAddon, type Override, targetKey } from "./override.ts";
 import { parseOverrides } from "./parse.ts";
 
 /** Overrides with their digest, which does not depend on their files. */
@@ -18,11 +17,10 @@ export interface StoredText {
 /** The stored form of those overrides that target objects. Undefined if there are none. */
 export function storedText(all: readonly Override[]): StoredText | undefined {
   const overrides = all.filter((each) => !isForAddon(each));
-  const patches = digestOfPatches(overrides);
-  const disabling = overrides.map(({ isDisabling }) => (isDisabling === undefined ? "-" : Number(isDisabling)));
-  if (patches === undefined) return undefined;
+  if (overrides.length === 0) return undefined;
+  const patches = overrides.map((each) => [targetKey(each), each.namespace ?? "", each.patch, `${each.isDisabling}`]);
   const text = JSON.stringify(overrides.map((each) => ({ ...each, patch: stringifyJson(each.patch) })));
-  return { digest: digestOf([patches, disabling]), text, overrides };
+  return { digest: digestOf(patches), text, overrides };
 }
 
 /** The overrides in a stored text. */

@@ -33,7 +33,7 @@ export function isConverting(control: Stored): boolean {
 /**
  * Writes the fence, unless it is complete. Returns whether it wrote anything.
  *
- * @throws KeelsonError Forbidden without `patch` on the control ConfigMap
+ * @throws KeelsonError Refused without `patch` on the control ConfigMap
  */
 export async function fence(client: KubeClient, names: SetNames, signal: AbortSignal): Promise<boolean> {
   const [name, write] = [names.controlConfigMap, { manager: `${names.manager}-rollback`, signal }];
@@ -55,7 +55,7 @@ export async function fence(client: KubeClient, names: SetNames, signal: AbortSi
 
 function forbidden(name: string, cause: KeelsonError): KeelsonError {
   const message = `ConfigMap ${SYSTEM_NAMESPACE}/${name}: cannot keep earlier releases of Keelson from changing add-ons: ${cause.message}; run keelson rbac again, and apply its output`;
-  return new KeelsonError("Forbidden", message, { cause });
+  return new KeelsonError("Refused", message, { cause });
 }
 
 /** The dependencies of a {@link FenceKeeper}. */

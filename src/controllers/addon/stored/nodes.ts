@@ -126,10 +126,14 @@ export class NodeEntries {
   /** Stores the entries of an import. */
   storeImported(entries: ReadonlyMap<string, NodeEntry>, signal: AbortSignal): Promise<void> {
     return this.#turns.run(async () => {
+      await this.#read(signal);
       const annotations = Object.fromEntries(
         [...entries].map(([node, each]) => [entryMark(node), JSON.stringify(each)]),
       );
-      if (entries.size > 0) await this.#write({ annotations }, signal);
+      const data = Object.fromEntries(
+        [...entries].map(([node, { digest }]) => [node, this.#stored?.data[node] ?? digest]),
+      );
+      if (entries.size > 0) await this.#write({ data, annotations }, signal);
       this.assume(new Map());
     }, signal);
   }
@@ -192,7 +196,7 @@ export class NodeEntries {
 
   async #read(signal: AbortSignal): Promise<void> {
     const { client, names, node } = this.#ports;
-    if (node === undefined || this.#isForbidden) return;
+    if (node === undefined) return;
     await this.#unlessForbidden(readOwn(client, names.nodesConfigMap, signal).then((own) => this.#take(own)));
   }
 
@@ -205,6 +209,7 @@ export class NodeEntries {
   async #unlessForbidden(request: Promise<void>): Promise<void> {
     try {
       await request;
+      this.#isForbidden = false;
     } catch (error) {
       if (!isKeelsonError(error, "Forbidden")) throw error;
       this.#isForbidden = true;

@@ -1,0 +1,100 @@
+import { describe, expect, it, vi } from "vitest";
+import { KeelsonError } from "../../../errors/index.ts";
+import { EMPTY_STATE, type State } from "../core/index.ts";
+import type { StateStore } from "../stored/index.ts";
+import { type Conversion, StateKeeper } from "./keeper.ts";
+
+const signal = new AbortController().signal;
+const stateOf = (generation: number): State => ({ ...EMPTY_STATE, generation });
+const FORBIDDEN = new KeelsonError("Forbidden", "secrets is forbidden");
+
+async function loaded(stored: State | undefined, conversion?: Conversion) {
+  const store = {
+    load: vi.fn(async () => stored),
+    save: vi.fn(async (state: State) => state),
+    repair: vi.fn(async () => stored),
+    secretNames: stored === undefined ? [] : ["pack"],
+  };
+  const keeper = new StateKeeper({ store: store as unknown as StateStore, importState: async () => conversion });
+  await keeper.load(undefined, signal);
+  return { keeper, store };
+}
+
+describe("the keeper of the state", () => {
+  it("keeps the stored state after a failed write, and says why until one succeeds", async () => {
+    const { keeper, store } = await loaded(stateOf(1));
+    store.save.mockRejectedValueOnce(FORBIDDEN);
+
+    await expect(keeper.save(stateOf(2), signal)).rejects.toBe(FORBIDDEN);
+    expect(keeper).toMatchObject({
+      state: stateOf(1),
+      isUnstored: false,
+      writeError: expect.stringMatching(/forbidden/),
+    });
+
+    await keeper.save(stateOf(2), signal);
+    expect(keeper).toMatchObject({ state: stateOf(2), writeError: undefined });
+  });
+
+  it("does not report a conflict as an error of the store", async () => {
+    const { keeper, store } = await loaded(stateOf(1));
+    store.save.mockRejectedValueOnce(new KeelsonError("Conflict", "another instance"));
+
+    await expect(keeper.save(stateOf(2), signal)).rejects.toMatchObject({ code: "Conflict" });
+
+    expect(keeper.writeError).toBeUndefined();
+  });
+
+  it("repairs nothing while the state is unreadable, and recovers", async () => {
+    const { keeper, store } = await loaded(stateOf(1));
+    store.load.mockRejectedValueOnce(new KeelsonError("Unreadable", "a line is damaged"));
+
+    await keeper.load(undefined, signal);
+    await keeper.repair(signal);
+    expect(keeper).toMatchObject({ isLoaded: false, readError: expect.stringMatching(/cannot be read: a line/) });
+    expect(store.repair).not.toHaveBeenCalled();
+
+    await keeper.load(undefined, signal);
+    expect(keeper).toMatchObject({ isLoaded: true, readError: undefined, state: stateOf(1) });
+  });
+
+  it("changes only a copy during a preview, and discards it afterwards", async () => {
+    const { keeper, store } = await loaded(stateOf(1));
+    keeper.isPreview = true;
+
+    await keeper.save(stateOf(2), signal);
+    expect([keeper.state, keeper.stored]).toEqual([stateOf(2), stateOf(1)]);
+
+    keeper.isPreview = false;
+    expect(keeper.state).toEqual(stateOf(1));
+    expect(store.save).not.toHaveBeenCalled();
+  });
+
+  it("keeps plain add-ons in memory if the set may not use Secrets, but no render", async () => {
+    const { keeper, store } = await loaded(undefined);
+    store.save.mockRejectedValue(FORBIDDEN);
+
+    await keeper.save(stateOf(1), signal);
+    await keeper.save(stateOf(2), signal);
+    await keeper.load(undefined, signal);
+
+    expect(keeper).toMatchObject({ isUnstored: true, state: stateOf(2), writeError: undefined });
+    expect(store.save).toHaveBeenCalledOnce();
+    await expect(keeper.save({ ...stateOf(3), lastRender: 1 }, signal)).rejects.toThrow(/keelson rbac/);
+  });
+
+  it("stores nothing of an imported state until its conversion has succeeded", async () => {
+    const finish = vi.fn<Conversion["finish"]>(async (save) => void (await save(stateOf(1))));
+    const { keeper, store } = await loaded(undefined, { state: stateOf(1), finish });
+    finish.mockRejectedValueOnce(FORBIDDEN);
+
+    await expect(keeper.save(stateOf(2), signal)).rejects.toBe(FORBIDDEN);
+    await keeper.repair(signal);
+    expect([keeper.isImported, keeper.isUnstored, keeper.state]).toEqual([true, false, stateOf(1)]);
+
+    await keeper.save(stateOf(2), signal);
+    expect(store.save.mock.calls.map(([state]) => state.generation)).toEqual([1, 2]);
+    expect(store.repair).not.toHaveBeenCalled();
+    expect(keeper.isImported).toBe(false);
+  });
+});
