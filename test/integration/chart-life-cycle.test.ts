@@ -1,12 +1,14 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
+import type { Addon } from "../../src/controllers/addon/core/index.ts";
 import { chartOf, configMap, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually } from "../control-plane/index.ts";
 import type { Live } from "./addon-fixture/admin.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { describeWithApiServer } from "./addon-fixture/embedded-plane.ts";
 import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
+import { storedAddon } from "./addon-fixture/stored-addon.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 const WITHOUT_HELM = { ...PROGRAMS, helm: "no-such-program" };
@@ -28,6 +30,13 @@ metadata: {name: ${name}, annotations: {helm.sh/hook: '${event}', helm.sh/hook-w
 spec: {${spec} managedBy: example.test/test, template: {spec: {restartPolicy: Never, containers: [{name: c, image: example.test/a}]}}}
 `;
 
+interface Restart {
+  readonly meanwhile?: () => unknown;
+  readonly edit?: (stored: Addon) => Partial<Addon>;
+  readonly render?: typeof PROGRAMS;
+}
+const EARLIER_NAMESPACE = () => ({ namespaceUid: "an earlier one" });
+
 // Each test uses a single name for its add-on set, its add-on package and its namespace.
 describeWithApiServer("the life cycle of a chart", (plane) => {
   let admin: Admin;
@@ -40,7 +49,6 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
   async function install(set: string, template: string, more: Record<string, string> = {}) {
     const configMaps = `/api/v1/namespaces/${set}/configmaps`;
     const jobs = `/apis/batch/v1/namespaces/${set}/jobs`;
-    const head = `/api/v1/namespaces/keelson-system/secrets/keelson-render-${set}.${set}`;
     const described = (v: string, spec = {}, namespace = set) =>
       descriptor({ chart: "chart", values: { v }, ...spec }, set, namespace);
     const files = {
@@ -51,7 +59,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     };
     let daemon: Daemon = await startDaemon(plane(), { set, files, render: PROGRAMS, revisions });
     const value = async (name: string) => (await admin.get(`${configMaps}/${name}`))?.data.v;
-    const record = async (): Promise<Live> => JSON.parse(atob((await admin.find(head)).data["render.json"]));
+    const record = async (): Promise<Addon> => (await storedAddon(plane(), { set }))!;
     const hook = (name: string, not?: string) =>
       eventually(
         `Job ${name} exists`,
@@ -77,19 +85,11 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
           async () => expect(JSON.stringify(await daemon.status())).toContain(text),
           SLOW,
         ),
-      /**
-       * Restarts the daemon. While it is stopped, `edit` can change the chart's render record, which Keelson stores in a
-       * Secret.
-       */
-      async restart(edit: (stored: Live) => unknown, render = PROGRAMS) {
+      /** Restarts the daemon. While it is stopped, `meanwhile` runs, and `edit` changes the chart's stored record. */
+      async restart({ meanwhile, edit, render = PROGRAMS }: Restart = {}) {
         await daemon.stop();
-        const stored = await record();
-        await edit(stored);
-        await admin.patch(
-          head,
-          { data: { "render.json": btoa(JSON.stringify(stored)) } },
-          { manager: `keelson.${set}-history` },
-        );
+        await meanwhile?.();
+        await storedAddon(plane(), { set }, edit);
         daemon = await startDaemon(plane(), { set, directory: daemon.path, render, revisions });
       },
       async finish(name: string, isSuccess = true) {
@@ -107,22 +107,24 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
   it("renders nothing for a record of an earlier release, nor for edits that no render reads", async () => {
     const chart = await install("cosmetic", VALUE + GENERATED + mark("up", "pre-upgrade"));
     await chart.daemon().converged();
-    const [generated, { active }] = [await chart.value("generated"), await chart.record()];
-    const isStored = (claim: string, holds: (render: Live) => boolean) =>
-      eventually(claim, async () => ((stored) => holds(stored.active) && stored.active)(await chart.record()), SLOW);
+    const [generated, { renders }] = [await chart.value("generated"), await chart.record()];
+    const isStored = (claim: string, holds: (stored: Addon) => unknown) =>
+      eventually(claim, async () => holds(await chart.record()), SLOW);
+    // An earlier release knows only the digest of the files' bytes.
+    const { legacyInput: input = "", ...details } = renders[0]!.details!;
+    const edit = () => ({ renders: [{ ...renders[0]!, input, details: { ...details, input } }], next: undefined });
 
-    await chart.restart((stored) => Object.assign(stored.active, { digest: undefined }), WITHOUT_HELM);
-    await isStored("the legacy digest is the alias", ({ digest }) => digest === active.input);
+    await chart.restart({ edit, render: WITHOUT_HELM });
+    await isStored("the render is matched with the files", (stored) => stored.renders[0]?.details?.legacyInput);
     chart.daemon().write("p/README.md", "text");
     chart.change("1", { mode: "EnsureExists", hooks: "Skip" });
-    const edited = await isStored("the mode is stored", ({ isEnsureExists }) => isEnsureExists);
+    await isStored("the mode is stored", ({ settings }) => settings.mode === "EnsureExists");
     chart.change("1");
-    await isStored("the mode is stored again", ({ isEnsureExists }) => !isEnsureExists);
+    await isStored("the mode is stored again", ({ settings }) => settings.mode === "Reconcile");
     await chart.drift("a");
     await chart.has("a", "1");
 
-    expect(edited).toMatchObject({ digest: active.input, input: expect.not.stringContaining(active.input) });
-    expect((await chart.record()).active.pack).toEqual(active.pack);
+    expect((await chart.record()).renders).toMatchObject([{ id: renders[0]!.id, input }]);
     expect([await chart.value("generated"), await chart.value("up")]).toEqual([generated, undefined]);
     expect((await chart.daemon().converged()).problems).toEqual([]);
   });
@@ -136,7 +138,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     await chart.drift("a");
     await chart.reports("paused until");
     expect(await chart.value("a")).toBe("drift");
-    await chart.restart((stored) => Object.assign(stored.run, { startedAt: Date.now() - 600_000 }));
+    await chart.restart({ edit: ({ attempt }) => ({ attempt: { ...attempt!, startedAt: Date.now() - 600_000 } }) });
     await chart.has("a", "1");
     await chart.reports("has not ended after 10 minutes");
 
@@ -177,10 +179,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     );
     await chart.hook("pre");
 
-    await chart.restart(async () => {
-      await chart.finish("pre");
-      await admin.delete(`${chart.jobs}/pre`);
-    });
+    await chart.restart({ meanwhile: () => chart.finish("pre").then(() => admin.delete(`${chart.jobs}/pre`)) });
     await chart.has("a", "1");
     await eventually("the Job is gone", async () => (await admin.list(chart.jobs)).length === 0);
     chart.daemon().remove("p");
@@ -217,7 +216,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     };
 
     const first = await cleanUp(undefined, "Background");
-    await chart.restart(() => chart.daemon().write("p/README.md", "no upgrade"));
+    await chart.restart({ meanwhile: () => chart.daemon().write("p/README.md", "no upgrade") });
     await staysGone("1");
 
     chart.change("2");
@@ -233,7 +232,9 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
 
     await chart.finish("post", false);
     await chart.has("rights", undefined);
-    await chart.restart((stored) => Object.assign(stored.run.failure, { retryAt: 0 }));
+    await chart.restart({
+      edit: ({ attempt }) => ({ attempt: { ...attempt!, failure: { message: "", retryAt: 0 } } }),
+    });
 
     await chart.hook("post", failed);
     expect(await chart.value("rights")).toBe(before);
@@ -244,7 +245,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     const chart = await install("identity", VALUE + configMap("b{{ .Values.v }}") + hooks);
     // The first revision may lack the chart's objects, and the status may still name it.
     const { revision } = await eventually("a revision has the chart", async () =>
-      JSON.parse((await chart.keelson("history", "-o", "json")).out).revisions.find((each: Live) => each.objects === 4),
+      JSON.parse((await chart.keelson("history", "-o", "json")).out).revisions.find((each: Live) => each.objects === 3),
     );
     await chart.daemon().statusWhere("that revision", (status) => status.asDeclared && status.revision === revision);
 
@@ -266,10 +267,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     const chart = await install("recreated", VALUE + configMap("certificate", "1", "helm.sh/hook: pre-install"));
     await eventually("the Namespace is recorded", async () => (await chart.record()).namespaceUid, SLOW);
 
-    await chart.restart(async (stored) => {
-      await admin.delete(`${chart.configMaps}/certificate`);
-      Object.assign(stored, { namespaceUid: "an earlier one" });
-    });
+    await chart.restart({ meanwhile: () => admin.delete(`${chart.configMaps}/certificate`), edit: EARLIER_NAMESPACE });
     await chart.reports("run keelson refresh recreated");
     await chart.keelson("refresh", "recreated");
 
@@ -288,12 +286,12 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
       await chart.has("a", "1");
       await eventually("it has a revision", async () => (await chart.daemon().status())?.revision, SLOW);
       const password = await chart.value("password");
-      await chart.restart(async (stored) => {
+      const meanwhile = async () => {
         const labels = { "velero.io/restore-name": "nightly" };
         for (const path of restored) await admin.patch(`/api/v1/namespaces/${set}/${path}`, { metadata: { labels } });
         if (password && !restored.includes("configmaps/password")) await admin.delete(`${chart.configMaps}/password`);
-        Object.assign(stored, { namespaceUid: "an earlier one" });
-      });
+      };
+      await chart.restart({ meanwhile, edit: EARLIER_NAMESPACE });
       return { chart, password };
     }
 
@@ -411,7 +409,7 @@ describeWithApiServer("the life cycle of a chart", (plane) => {
     for (const [path, text] of Object.entries(filesOf("2"))) chart.daemon().write(path, text);
 
     await namesWhatRuns();
-    await chart.restart(() => undefined);
+    await chart.restart();
     chart.daemon().write("z.yaml", file(reconciled(object("v1", "ConfigMap", "rejected-y"))));
     await chart.reports("rejected-y");
     await namesWhatRuns();

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, beforeEach, expect, it } from "vitest";
 import * as operations from "../../src/cli/operations.ts";
@@ -6,7 +7,6 @@ import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } f
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin, deployment, file, object, reconciled } from "./addon-fixture/index.ts";
 
-const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
 const CHART = `{{ $password := randAlphaNum 16 }}
 apiVersion: v1
 kind: Secret
@@ -69,23 +69,21 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
       expect(await find("configmaps/settings")).toBeUndefined();
     };
     const password = async () => (await admin.find(`/api/v1/namespaces/${set}/secrets/auth`)).data.password;
-    /** Uninstalls the chart after a rollback to these values, and deletes their render. Returns the leftover password. */
-    const leaveWithoutRender = async (values: object) => {
+    /** Uninstalls the chart after a rollback to these values. Returns the leftover password. */
+    const leaveRolledBack = async (values: object) => {
       await apply(values);
-      const [pack] = await admin.list(`${SECRETS}?labelSelector=keelson.dev/set=${set},keelson.dev/render-pack`);
       await apply({ v: "later" });
       expect(await keelson("rollback", set, "--yes")).toMatchObject({ code: 0 });
       await uninstall();
-      await admin.delete(`${SECRETS}/${pack!.metadata.name}`);
       await admin.delete(`/api/v1/namespaces/${set}/configmaps/setup`);
       return password();
     };
-    return { directory, keelson, apply, find, uninstall, password, leaveWithoutRender };
+    return { directory, keelson, apply, find, uninstall, password, leaveRolledBack };
   }
 
   it("is installed with the password of a revision", async () => {
-    const { apply, find, password, leaveWithoutRender } = fixture("rebuilt");
-    const before = await leaveWithoutRender({ v: "1" });
+    const { apply, find, password, leaveRolledBack } = fixture("rebuilt");
+    const before = await leaveRolledBack({ v: "1" });
 
     await apply({ v: "1" });
 
@@ -94,14 +92,14 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     expect(await password()).toBe(before);
   });
 
-  it("is refused if a hook would get another password than the Secret has", async () => {
-    const { apply, find, password, leaveWithoutRender } = fixture("hooked");
-    const before = await leaveWithoutRender({ v: "hashed" });
+  it("gives a hook the hash of the password that the Secret has", async () => {
+    const { apply, find, password, leaveRolledBack } = fixture("hooked");
+    const before = await leaveRolledBack({ v: "hashed" });
 
-    const { out, err } = await apply({ v: "hashed" });
+    await apply({ v: "hashed" });
 
-    expect(out + err).toContain("left its volumes");
-    expect([await find("configmaps/settings"), await password()]).toEqual([undefined, before]);
+    const hash = createHash("sha256").update(atob(before)).digest("hex");
+    expect([(await find("configmaps/setup"))?.data.password, await password()]).toEqual([hash, before]);
   });
 
   it("gives its hooks the password that a rollback has restored", async () => {
@@ -109,7 +107,6 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     await apply({ v: "1" });
     const before = await password();
     await uninstall();
-    await admin.delete(`${SECRETS}/keelson-render-restored.restored`);
     expect(await keelson("rollback", "restored", "1", "--yes")).toMatchObject({ code: 0 });
     await apply({ v: "1" });
     await keelson("resume");
@@ -191,7 +188,7 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     expect([(await find("configmaps/settings"))?.data.v, await password()]).toEqual(["1", btoa("mine")]);
   });
 
-  it("has a plan that warns of replacing the password which was kept for its volume", async () => {
+  it("gets back the password that was kept for its volume, as planned", async () => {
     const { directory, keelson, apply, password } = fixture("toggled");
     await apply({ v: "1" });
     const before = await password();
@@ -200,7 +197,9 @@ describeWithControlPlane("a chart with a volume and a password", (plane) => {
     expect(await password()).toBe(before);
     writeFiles(`${directory}/p`, chartOf(CHART));
 
-    expect((await keelson("plan", directory)).out).toMatch(/Secret auth.*replaces the current value/);
+    expect((await keelson("plan", directory)).out).not.toContain("replaces the current value");
+    await keelson("apply", directory, "--yes");
+    expect(await password()).toBe(before);
   });
 
   it("has a plan without hooks once a failed hook is skipped", async () => {

@@ -18,6 +18,7 @@ import { describeWithControlPlane, eventually } from "../control-plane/index.ts"
 import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
 import { Admin, crd, file, object, reconciled, startDaemon } from "./addon-fixture/index.ts";
+import { storedAddon } from "./addon-fixture/stored-addon.ts";
 
 // Each test uses a single name for its add-on set, its add-on package and its namespace.
 const revisions = { namespace: "keelson-system", limit: 20 };
@@ -223,9 +224,10 @@ describeWithControlPlane("packages of charts", (plane) => {
     await hook("after", failing);
     await finish("after");
 
-    const renders =
-      "/api/v1/namespaces/keelson-system/secrets?labelSelector=keelson.dev/set=removal,keelson.dev/render-pack";
-    await eventually("the render is deleted", async () => (await admin.list(renders)).length === 0);
+    await eventually("the uninstall has ended", async () => {
+      const stored = await storedAddon(plane(), { set: "removal" });
+      return stored?.attempt === undefined && stored?.hookObjects === undefined;
+    });
   });
 
   itNightly("renders again for a new API, but neither prunes nor generates for it", async () => {

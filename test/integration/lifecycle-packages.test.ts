@@ -125,7 +125,9 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     }
 
     await daemon.stop();
-    await admin.delete(`${SECRETS}/keelson-render-bad.bad`);
+    await admin.patch("/api/v1/namespaces/keelson-system/configmaps/keelson-status-bad", {
+      data: { "life-cycle.json": null },
+    });
     daemon = await startDaemon(plane(), { set: "bad", directory: daemon.path });
     await daemon.holding("bad-b", /render/);
     expect((await live(account("bad-b")))?.metadata.uid).toBe(uid);

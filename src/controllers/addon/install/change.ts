@@ -18,7 +18,7 @@ import { keysFor } from "../stored/manifest-keys.ts";
 import { isWithClaimTemplates } from "../stored/rendered.ts";
 import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
-import { withKeptValues } from "./kept-values.ts";
+import { inheriting, liveSources, storedSources, withKeptValues } from "./kept-values.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
 import type { StepContext } from "./step.ts";
@@ -61,10 +61,12 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
   const { stored, ran, isUpgrade } = await pastOf(change);
   const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
   const context = { client, signal, renders, overridden: ports.overridden, accepted: acceptedRelease(change) };
+  const isChart = found.descriptor.spec.chart !== undefined;
   const isRefresh = request.refresh !== undefined && request.refresh !== addon.refreshed;
-  const returned = ran === undefined || isRefresh ? undefined : await returnedTo(ran, change, context);
+  const returned =
+    isChart && ran?.adopted !== undefined && !isRefresh ? await returnToAdopted(ran, found, context) : undefined;
   if (returned !== undefined) return [{ render: returned, isUpgrade, hasRun: true }];
-  if (found.descriptor.spec.chart !== undefined && ran?.chart === undefined) {
+  if (isChart && ran?.chart === undefined) {
     const taken = await takeOver({ isInstalled: isUpgrade, isStored: isKnown(addon) }, found, context);
     if (taken !== undefined) return taken;
   }
@@ -86,12 +88,6 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
       hasRun: true,
     },
   ];
-}
-
-/** The render for files that match what runs, although the state has no render that fits them. */
-async function returnedTo(ran: Render, { found }: Change, context: TakeOverContext): Promise<Render | undefined> {
-  if (found.descriptor.spec.chart === undefined || ran.adopted === undefined) return undefined;
-  return returnToAdopted(ran, found, context);
 }
 
 /** Whether the state knows of an earlier installation whose objects may still have the package's label. */
@@ -188,12 +184,14 @@ async function isDeletedByRollback(change: Change, ran: Render): Promise<boolean
 
 /**
  * Copies the live generated values of the objects that the package does not run yet. An installation also keeps those of its
- * hooks. If an uninstall has left data, the values of objects that are gone come from the last render of the same files.
+ * Secret hooks. If an uninstall has left data, the other values come from the last render of the same files.
+ *
+ * @throws KeelsonError `Refused` if a hook could set a password for the leftover volumes that no Secret has
  */
 async function withLiveValues(
   render: Render,
   change: Change & { isUpgrade: boolean },
-  { renders }: TakeOverContext,
+  { renders, accepted }: TakeOverContext,
 ): Promise<Render> {
   const { name, addon, found, ports, isUpgrade, client, signal } = change;
   const keyOf = await keysFor(render.objects, client, signal);
@@ -201,11 +199,24 @@ async function withLiveValues(
     const item = ports.view.state.inventory.get(keyOf(object));
     return item?.addon !== name || item.removal !== undefined || item.member?.isGenerated !== true;
   });
-  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
-  const hasLeftData = last?.input === found.input && hasLeftovers(change, last);
-  const stored = hasLeftData ? await loadRender(last, ports.view.bodies, signal) : undefined;
   const hooks = isUpgrade ? [] : render.hooks.filter(({ kind }) => kind === "Secret");
-  return withKeptValues(render, { objects, hooks, stored, twin: () => renders.again(isUpgrade) }, change);
+  const live = await liveSources(render, { objects, hooks }, change);
+  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
+  const isLeft = last !== undefined && hasLeftovers(change, last);
+  const stored = isLeft && last.input === found.input ? await loadRender(last, ports.view.bodies, signal) : undefined;
+  if (live.size === 0 && (stored === undefined || render.generated?.size === 0)) return render;
+  const twin = await renders.again(isUpgrade);
+  const kept = withKeptValues(
+    stored === undefined ? render : withKeptValues(render, twin, storedSources(stored)),
+    twin,
+    live,
+  );
+  if (!isLeft || stored !== undefined || last.details?.volumes === undefined || addon.settings.skipsHooks) return kept;
+  const other = withKeptValues({ ...twin, generated: render.generated }, render, live);
+  if (differences(kept.hooks, other.hooks).length === 0) return kept;
+  if (accepted !== undefined) return inheriting(render, live);
+  const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
+  throw new KeelsonError("Refused", message);
 }
 
 function hasLeftovers({ ports: { view } }: Change, { manifests, details }: Stored): boolean {

@@ -45,7 +45,7 @@ export function disposableHooks({ view }: Pick<PackagesPorts, "view">, name: str
   if (pinOf(view.situation, name) !== undefined) return [];
   const render = cachedRender(lastRender(addon), view.bodies);
   const keepsRunning = runsOn({ view }, { name, addon });
-  return refsOf(addon, render).flatMap((ref) =>
+  return withHookObjects(addon.hookObjects, hookRefs(render)).flatMap((ref) =>
     isDisposable(ref, render, keepsRunning) ? `${ref.kind} ${ref.name}` : [],
   );
 }
@@ -67,10 +67,6 @@ function staysForGood(status: ObjectStatus): boolean {
 
 function staysForNow(status: ObjectStatus): boolean {
   return status.kind === "waiting" ? status.reason !== undefined : status.kind === "kept" || status.kind === "ignored";
-}
-
-function refsOf({ hookObjects }: Addon, render: Render | undefined): readonly HookRef[] {
-  return withHookObjects(hookObjects, hookRefs(render));
 }
 
 /** Whether the package keeps running, because it is EnsureExists or a workload has moved to another add-on. */
@@ -100,7 +96,7 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
     render?.objects.some(isWithClaimTemplates) === true ||
     remaining.some(({ terminating, ref }) => terminating === undefined && NEEDS_SETTINGS.includes(ref.kind));
   const shared = hooksOfOthers(context);
-  const refs = refsOf(addon, render).filter((ref) => !shared.has(hookKey(ref)));
+  const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(hookKey(ref)));
   const required = isUnmanaged ? refs : await requiredOf(refs, context);
   const keepsRunning = runsOn(ports, { name, addon });
   let isMoved: Promise<boolean> | undefined;

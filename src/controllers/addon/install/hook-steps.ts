@@ -91,7 +91,9 @@ function isSuperseded({ name, ports: { view } }: Subject, attempt: Attempt): boo
   const addon = situation.state.addons.get(name);
   if (addon === undefined) return true;
   if (isDeleteHook(attempt)) return addon.source !== undefined;
-  if (addon.source?.input === undefined || isTakeOver(addon, attempt)) return false;
+  // Without a choice, the manifests are not loaded yet.
+  if (addon.source?.input === undefined || isTakeOver(addon, attempt) || view.choiceOf(name) === undefined)
+    return false;
   const wanted = wantedOf(situation, { name, addon });
   return wanted === undefined ? situation.leader.isComplete(name) : wanted.render !== attempt.render;
 }

@@ -1,7 +1,7 @@
 // Gives a new render of a chart the generated values that are in use already.
 import type { Render } from "../../../history/index.ts";
 import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { digestOf, fieldOf, isJsonObject, parseJson } from "../../../object/index.ts";
+import { digestOf, fieldOf, isJsonObject, type KubeObject, parseJson } from "../../../object/index.ts";
 import { firstExpiry } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { byIdentity, identityOf } from "./object-identity.ts";
@@ -10,51 +10,61 @@ import { locate, locateHook, mapInParallel } from "./take-over-managers.ts";
 
 type Replacement = readonly [fresh: string, kept: string];
 
-/** The objects and hooks of a render that take their generated values from the cluster. */
-interface Keeping extends Pick<Render, "objects" | "hooks"> {
-  /** An earlier render of the same input. It has the values of those that do not exist. */
-  readonly stored?: Render | undefined;
-  /** Makes another render of the same input. A field is generated if it differs there. */
-  readonly twin: () => Promise<Render>;
-}
+/** Generated values to copy: for an object or hook, by identity, the content that has them. */
+export type Sources = ReadonlyMap<string, KubeObject>;
 
 /** A shorter value may occur in another object by chance. */
 const MIN_LENGTH = 8;
 
-/** Copies generated values into a render. Its other objects and hooks get a value only if they contain the whole of it. */
-export async function withKeptValues(render: Render, keeping: Keeping, term: Term): Promise<Render> {
+/** Reads the live objects of those of these objects and hooks that have generated values. */
+export async function liveSources(
+  render: Render,
+  { objects, hooks }: Pick<Render, "objects" | "hooks">,
+  term: Term,
+): Promise<Sources> {
   const isGenerated = (object: ManifestObject): boolean => render.generated?.has(identityOf(object)) === true;
   const located = [
-    ...(await mapInParallel(keeping.objects.filter(isGenerated), (object) => locate(object, term))),
-    ...(await mapInParallel(keeping.hooks.filter(isGenerated), (hook) => locateHook(hook, render, term))),
+    ...(await mapInParallel(hooks.filter(isGenerated), (hook) => locateHook(hook, render, term))),
+    ...(await mapInParallel(objects.filter(isGenerated), (object) => locate(object, term))),
   ];
-  const stored = byIdentity([...(keeping.stored?.hooks ?? []), ...(keeping.stored?.objects ?? [])]);
-  const sources = located.flatMap(({ object, live }) => {
-    const earlier = stored.get(identityOf(object));
-    const source = live ?? (earlier && treeOf(earlier));
-    return source === undefined ? [] : [{ object, source }];
-  });
-  if (sources.length === 0) return render;
-  const twin = await keeping.twin();
+  return new Map(located.flatMap(({ object, live }) => (live === undefined ? [] : [[identityOf(object), live]])));
+}
+
+/** The objects and hooks of an earlier render of the same input. */
+export function storedSources({ objects, hooks }: Render): Sources {
+  return new Map([...hooks, ...objects].map((each) => [identityOf(each), treeOf(each)]));
+}
+
+/**
+ * Copies generated values into a render. A field is generated if it differs in `twin`, another render of the same input. An
+ * object or hook without a source gets a value only if it contains the whole of it. Pure.
+ */
+export function withKeptValues(render: Render, twin: Render, sources: Sources): Render {
+  const isGenerated = (object: ManifestObject): boolean => render.generated?.has(identityOf(object)) === true;
   const twins = byIdentity([...twin.hooks, ...twin.objects]);
-  const pairs = sources.map(({ object, source }) => {
+  const pairs = [...render.objects, ...render.hooks].filter(isGenerated).flatMap((object) => {
+    const source = sources.get(identityOf(object));
     const { generated: _, ...kept } = withLiveGenerated(object, [object, twins.get(identityOf(object))], source);
-    return [object, kept] as const;
+    return source === undefined ? [] : [[object, kept] as const];
   });
   const [copies, replacements] = [new Map(pairs), replacementsOf(pairs)];
   const [objects = [], hooks = []] = [render.objects, render.hooks].map((all) =>
-    all.map((each) => replaced(copies.get(each) ?? each, isGenerated(each) ? replacements : [])),
+    all.map((each) => copies.get(each) ?? replaced(each, isGenerated(each) ? replacements : [])),
   );
-  const uids = located.flatMap(({ object, live }) =>
-    live?.metadata.uid === undefined ? [] : [[identityOf(object), live.metadata.uid] as const],
+  return { ...inheriting(render, sources), objects, hooks, expiry: firstExpiry(objects) };
+}
+
+/** Records that the generated values of these live objects have been dealt with. Pure. */
+export function inheriting(render: Render, sources: Sources): Render {
+  const uids = [...sources].flatMap(
+    ([
+      identity,
+      {
+        metadata: { uid },
+      },
+    ]) => (uid === undefined ? [] : [[identity, uid] as const]),
   );
-  return {
-    ...render,
-    objects,
-    hooks,
-    expiry: firstExpiry(objects),
-    inherited: new Map([...(render.inherited ?? []), ...uids]),
-  };
+  return { ...render, inherited: new Map([...(render.inherited ?? []), ...uids]) };
 }
 
 /** The longest come first, because a value such as a URL may contain another. */

@@ -51,7 +51,8 @@ export class NewWebhooks {
   #isBeingInstalled({ name, addon: { attempt, next } }: Named): boolean {
     const choice = this.#ports.view.choiceOf(name);
     if (this.#steps.failureOf(name) !== undefined) return false;
-    if (choice?.render?.purpose === "files") return true;
+    // Without a choice, its manifests are not loaded yet.
+    if (choice === undefined || choice.render?.purpose === "files") return true;
     const isStuck = attempt?.render === next && (attempt?.failure !== undefined || attempt?.pod === "unschedulable");
     return next !== undefined && choice?.reason.kind === "hooks" && !isStuck;
   }

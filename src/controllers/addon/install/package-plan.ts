@@ -7,7 +7,6 @@ import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueL
 import {
   type Addon,
   type HookPhase,
-  isFrozen,
   pinOf,
   renderOf,
   type Render as Stored,
@@ -98,7 +97,7 @@ export function planOf(planned: Planned): PackagePlan | undefined {
     chart: pending.render.chart,
     ...(found === undefined ? { action: "uninstall", generated: [] } : changeOf(pending, hooks, { ...planned, found })),
     ...((planned.hasFailed || isBackingOff) && { failed: true }),
-    ...(isFrozen(situation, name) && { paused: true }),
+    ...(ports.engine.isAddonPaused(name) && { paused: true }),
     hooks: owed.flatMap(([event, count]) => hookNames(render, [event]).slice(count)),
   };
 }
@@ -106,7 +105,7 @@ export function planOf(planned: Planned): PackagePlan | undefined {
 /** The objects that a previewed upgrade drops once the package's pause has ended. */
 export function droppedAfterPause({ ports, name, preview }: Planned): readonly ManifestObject[] {
   const [render, { view }] = [preview?.outcomes.at(-1)?.render, ports];
-  if (render === undefined || !isFrozen(view.situation, name)) return [];
+  if (render === undefined || !ports.engine.isAddonPaused(name)) return [];
   return missingFrom(render.objects, cachedRender(activeRender(ports.stored().addons.get(name)), view.bodies)?.objects);
 }
 
@@ -177,7 +176,7 @@ function changeOf(
   const isWritten = found.descriptor.spec.mode !== "EnsureExists";
   const replaced = generatedIn(written, (object, field) => isWritten && hasField(before, object, field));
   const dropped =
-    adopted !== undefined || isFrozen(view.situation, name) ? missingFrom(render.objects, before?.objects) : [];
+    adopted !== undefined || ports.engine.isAddonPaused(name) ? missingFrom(render.objects, before?.objects) : [];
   const action = isUpgrade ? "upgrade" : "install";
   return {
     action: adopted === undefined ? action : "migrate",

@@ -8,7 +8,6 @@ import {
   type FoundPackage,
   keptValuesOf,
   packageProblem,
-  referencesOf,
   renderManifests,
   unreadWarnings,
 } from "../../../source/index.ts";
@@ -25,22 +24,20 @@ import {
   pinOf,
   renderOf,
   type Render as Stored,
-  wantedOf,
 } from "../core/index.ts";
 import { eventOf } from "../stored/rendered.ts";
 import { describeHook, hooksOf, isDeleteHook, isTakeOver, runOf } from "./hooks.ts";
-import { describeProblem, nameOf, type ResolvedPackage } from "./package-files.ts";
+import { describeProblem, type ResolvedPackage } from "./package-files.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { namespaceUidOf } from "./recreated-namespace.ts";
 import type { StepFailure } from "./steps.ts";
-import { activeRender, cachedRender, inSettings } from "./stored-render.ts";
+import { activeRender, cachedRender, inSettings, wantedVersion } from "./stored-render.ts";
 
 const EXPIRY_WARNING_MS = 30 * 86_400_000;
 /** After this time, a hook is reported as slow. If its Pod has still not started, Keelson also resumes reverting drift. */
 const SLOW_HOOK_MS = 10 * 60_000;
 const ORPHANING = {
   state: "progressing",
-  waitsFor: "orphaning",
   message: "waiting until its objects are orphaned; a pause delays that",
 } as const;
 
@@ -65,7 +62,7 @@ export interface Suspension {
   readonly keepsSecretEdits: boolean;
 }
 
-type Progress = Pick<PackageView, "state" | "message" | "waitsFor">;
+type Progress = Pick<PackageView, "state" | "message">;
 
 const objectsCache = new WeakMap<object, { readonly key: string; readonly objects: readonly ManifestObject[] }>();
 
@@ -73,10 +70,7 @@ const objectsCache = new WeakMap<object, { readonly key: string; readonly object
 export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView {
   const { found, addon, ports } = facts;
   const [stored, fitting] = [activeRender(addon), fittingRender(facts)];
-  const base = {
-    ...{ name: nameOf(written), folder: found.folder, input: found.input, filesInput: written.input },
-    ...{ valuesFrom: referencesOf(written), rendered: stored?.input, problems: [] },
-  };
+  const base = { name: facts.name, folder: found.folder, input: found.input, problems: [] };
   if (found.kind === "valid" && found.descriptor.spec.mode === "Unmanaged") {
     const isOrphaning = addon?.hookObjects !== undefined || ports.view.itemsOf(facts.name).length > 0;
     return { ...base, objects: [], ...(isOrphaning ? ORPHANING : { state: "unmanaged" }) };
@@ -101,7 +95,7 @@ export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView 
 /** The stored render of this node's files. */
 function fittingRender({ ports, name, addon, found }: PackageFacts): Stored | undefined {
   if (addon === undefined || found.kind !== "valid" || addon.source?.input !== found.input) return undefined;
-  return renderOf(addon, wantedOf(ports.view.situation, { name, addon })?.render ?? addon.adopted);
+  return renderOf(addon, wantedVersion(ports.view, { name, addon })?.render ?? addon.adopted);
 }
 
 function objectsOf(
@@ -159,23 +153,19 @@ function problemsOf(facts: PackageFacts): readonly Problem[] {
   ];
 }
 
-function waiting(awaited: string, waitsFor?: Progress["waitsFor"]): Progress {
-  return { state: "progressing", message: `waiting for ${awaited}`, waitsFor };
-}
-
+/** The status words the reasons of the life cycle itself. */
 function progressOf(facts: PackageFacts): Progress {
   const { ports, name, addon, isBeingWritten } = facts;
   const [fitting, reason] = [fittingRender(facts), ports.view.choiceOf(name)?.reason.kind];
-  if (reason === "rejected") return waiting("a fix of the version that was rolled back", "rejected");
-  if (reason === "dependency") return waiting(addon?.settings.after.join(", ") ?? "", "dependency");
-  if (reason === "paused" && (fitting === undefined || fitting !== activeRender(addon)))
-    return waiting("the end of its pause", "pause");
+  const isActive = fitting !== undefined && fitting === activeRender(addon);
+  if (reason === "rejected" || reason === "dependency" || (reason === "paused" && !isActive))
+    return { state: "progressing" };
   const override = fitting === undefined && !isPinned(facts) ? ports.invalidOverrideOf(name) : undefined;
-  if (override !== undefined) return waiting(`a fix of ${override}`, "dependency");
-  const run = addon && (runningHook(facts)?.run ?? owedHook(addon, fitting));
-  if (run !== undefined)
-    return waiting(describeHook(runningHook(facts)?.render ?? cachedRender(fitting, ports.view.bodies), run));
-  if (fitting !== undefined && fitting === activeRender(addon)) return { state: "current" };
+  if (override !== undefined) return { state: "progressing", message: `waiting for a fix of ${override}` };
+  const { run = addon && owedHook(addon, fitting), render = cachedRender(fitting, ports.view.bodies) } =
+    runningHook(facts) ?? {};
+  if (run !== undefined) return { state: "progressing", message: `waiting for ${describeHook(render, run)}` };
+  if (isActive) return { state: "current" };
   return { state: "rendering", ...(isBeingWritten && { message: "waiting until its files and values stop changing" }) };
 }
 
@@ -215,7 +205,8 @@ export function suspensionOf(facts: PackageFacts): Suspension | undefined {
     renderOf(addon, addon.next),
     ports.view.choiceOf(name)?.reason.kind,
   ];
-  const isFollowed = active?.details?.chart !== undefined && !isRejected(situation, { name, addon });
+  const isFollowed =
+    reason !== undefined && active?.details?.chart !== undefined && !isRejected(situation, { name, addon });
   const [isRefresh, isWell] = [isRefreshPending(situation, { name, addon }), errorOf(facts) === undefined];
   const isSoon = reason === "rendering" || reason === "paused" || (reason === "dependency" && isChanging(situation));
   const isAboutToRender =

@@ -1,10 +1,9 @@
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { type Digest, equalJson } from "../../../object/index.ts";
+import { type Digest, equalJson, haveSameItems } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { FoundPackage } from "../../../source/index.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import {
-  choose,
   type HookJob,
   hasAcceptedFiles,
   isUsable,
@@ -39,16 +38,21 @@ const CHECK_MS = 2_000;
 const WAIT_MS = 200;
 /** The check interval when idle. Short enough to warn about an expiring certificate. */
 const IDLE_MS = 3_600_000;
+const AWAITS_INSTALLATIONS = {
+  state: "rendering",
+  message: "its new webhooks wait for the packages that are being installed",
+} as const;
 
 /** The packages of an add-on set. It tells the life cycle what their files offer, and carries out the tasks that follow. */
 export class Packages {
-  readonly capabilities: CapabilityReader;
+  readonly #capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
   readonly #files: PackageFiles;
   readonly #steps: Steps;
   readonly #renders: RenderSteps;
   readonly #webhooks: NewWebhooks;
   #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
+  #views: readonly PackageView[] = [];
   #jobs: ReadonlyMap<string, HookJob> = new Map();
   #apis: Digest = "unknown";
   #pollAt = 0;
@@ -59,10 +63,10 @@ export class Packages {
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
-    this.capabilities = new CapabilityReader(ports.clock);
+    this.#capabilities = new CapabilityReader(ports.clock);
     this.#files = new PackageFiles(ports);
     this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
-    this.#renders = new RenderSteps(ports, this.#files, this.capabilities);
+    this.#renders = new RenderSteps(ports, this.#files, this.#capabilities);
     this.#webhooks = new NewWebhooks(ports, this.#steps);
   }
 
@@ -81,13 +85,21 @@ export class Packages {
     return this.#files.offers;
   }
 
-  /** The packages of the directory, by folder. If two packages have the same name, only the first has objects. */
+  /**
+   * The packages of the directory, by folder. If two packages have the same name, only the first has objects. An unchanged
+   * view keeps its identity.
+   */
   get views(): readonly PackageView[] {
-    return this.#files.written.map((written) => {
+    const waiting = new Set(Array.from(this.withheld, (key) => this.#ports.view.state.inventory.get(key)?.addon));
+    const before = new Map(this.#views.map((view) => [view.folder, view]));
+    const views = this.#files.written.map((written) => {
       const [name, found] = [nameOf(written), this.#files.resolve(written)];
-      const view = viewOf(written, this.#factsOf(name, found));
+      const own = viewOf(written, this.#factsOf(name, found));
+      const view = waiting.has(name) && own.state !== "failed" ? { ...own, ...AWAITS_INSTALLATIONS } : own;
       return this.#files.foundOf(name) === found ? view : { ...view, objects: [] };
     });
+    this.#views = views.map((view) => unlessEqual(view, before.get(view.folder)));
+    return this.#views;
   }
 
   /** No package is in the directory, and none is stored. */
@@ -221,7 +233,7 @@ export class Packages {
 
   /** Reads the cluster's version and APIs now, without waiting for them to stop changing. */
   async readApis(term: Term): Promise<void> {
-    await this.capabilities.read(term);
+    await this.#capabilities.read(term);
     await this.#poll(term);
   }
 
@@ -248,16 +260,12 @@ export class Packages {
     }
   }
 
-  /** For a plan: makes the renders that are due, also those of paused packages, and adds them to the view's state. */
+  /** For a plan: makes the renders that are due and adds them to the view's state. */
   async preview(term: Term): Promise<void> {
     const { view } = this.#ports;
     this.#renders.isPlan = true;
     const previewOne = async (subject: Named): Promise<void> => {
-      const { situation } = view;
-      const { render } = choose(
-        { ...situation, requests: { ...situation.requests, pausedAddons: new Set() } },
-        subject,
-      );
+      const render = view.choiceOf(subject.name)?.render;
       const step =
         (render && render.purpose !== "apis" ? this.#renders.stepFor(render) : undefined) ??
         this.#renders.syncStep(subject);
@@ -314,8 +322,8 @@ export class Packages {
   }
 
   async #poll(term: Term): Promise<void> {
-    await this.capabilities.poll(term);
-    const { settled } = this.capabilities;
+    await this.#capabilities.poll(term);
+    const { settled } = this.#capabilities;
     if (settled === undefined || apisDigest(settled) === this.#apis) return;
     this.#apis = apisDigest(settled);
     this.#ports.onChange();
@@ -343,4 +351,9 @@ export class Packages {
     const files = [found?.kind === "valid" ? found.legacyInput : undefined, found?.input, found?.folder];
     return [...files, requests?.refresh, requests?.retry, requests?.adopt?.at].join();
   }
+}
+
+function unlessEqual(view: PackageView, before: PackageView | undefined): PackageView {
+  const summary = (each: PackageView): string => JSON.stringify({ ...each, objects: [] });
+  return before && haveSameItems(before.objects, view.objects) && summary(before) === summary(view) ? before : view;
 }

@@ -9,7 +9,7 @@ import { isWithClaimTemplates } from "../stored/rendered.ts";
 import { policiesOf, unlessGone } from "./hook-objects.ts";
 import { hookKey, hookRefs, hooksOf, withHookObjects } from "./hooks.ts";
 import type { PackagesPorts } from "./ports.ts";
-import { editAddon, type Step, type StepContext } from "./step.ts";
+import { editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
 import { activeRender, cachedRender } from "./stored-render.ts";
 import { keelsonEntries, mapInParallel } from "./take-over-managers.ts";
 
@@ -67,12 +67,11 @@ export function namespaceStep(ports: PackagesPorts, { name, addon }: Named): Ste
 }
 
 function resetNamespace(context: StepContext, id: number): Promise<void> {
-  return editAddon(context, ({ renders }) => ({
-    namespaceUid: undefined,
-    lostNamespace: undefined,
-    renders: renders.map((each) =>
-      each.id === id && each.details ? { ...each, details: { ...each.details, resetsNamespace: undefined } } : each,
-    ),
+  return editAddon(context, (addon) => ({
+    ...withEditedRender(addon, id, ({ details }) => ({
+      details: details && { ...details, resetsNamespace: undefined },
+    })),
+    ...{ namespaceUid: undefined, lostNamespace: undefined },
   }));
 }
 

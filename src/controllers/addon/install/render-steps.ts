@@ -3,7 +3,6 @@ import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import { equalJson, haveSameItems } from "../../../object/index.ts";
 import {
-  type Addon,
   type Named,
   type Rendered,
   type RenderRequest,
@@ -16,11 +15,11 @@ import { apisDigest, identityOf, renderedOf } from "../stored/rendered.ts";
 import { type CapabilityReader, isOutdated } from "./capabilities.ts";
 import { type Change, listedRender, renderChange } from "./change.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
-import { withKeptValues } from "./kept-values.ts";
+import { liveSources, withKeptValues } from "./kept-values.ts";
 import type { PackageFiles } from "./package-files.ts";
 import type { PackagesPorts } from "./ports.ts";
 import type { ProgramRenders } from "./program-renders.ts";
-import { editAddon, type Step, type StepContext } from "./step.ts";
+import { editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 import type { Outcome } from "./take-over-candidate.ts";
 
@@ -104,21 +103,21 @@ export class RenderSteps {
     if (stored === undefined || render === undefined)
       throw new KeelsonError("Internal", `the render ${base} is not stored`);
     const all = [...stored.manifests.members.keys()];
-    const objects = render.objects.filter((_, at) => keys.includes(all[at] ?? ""));
+    const asked = render.objects.flatMap((object, at) =>
+      keys.includes(all[at] ?? "") ? [{ object, key: all[at] ?? "" }] : [],
+    );
+    const objects = asked.map(({ object }) => object);
     const renders = (await this.programs()).rendersOf(found, {
       client,
       signal,
       isPlan: false,
       previous: render.objects,
     });
-    const twin = (): Promise<Render> => renders.again(render.isUpgrade === true);
-    const kept = await withKeptValues(render, { objects, hooks: [], twin }, change);
+    const live = await liveSources(render, { objects, hooks: [] }, change);
+    const kept = withKeptValues(render, await renders.again(render.isUpgrade === true), live);
     // An object that the watches report may be gone. Its uid ends the request all the same.
     const inherited = new Map(kept.inherited);
-    for (const [at, identity] of identitiesOf(render).entries()) {
-      const uid = keys.includes(all[at] ?? "") ? ports.view.rowOf(all[at] ?? "")?.live?.uid : undefined;
-      if (uid !== undefined) inherited.set(identity, uid);
-    }
+    for (const { object, key } of asked) inherited.set(identityOf(object), ports.view.rowOf(key)?.live?.uid ?? "");
     return { render: { ...kept, inherited }, isUpgrade };
   }
 
@@ -160,10 +159,6 @@ export class RenderSteps {
   }
 }
 
-function identitiesOf({ objects }: Render): readonly string[] {
-  return objects.map(identityOf);
-}
-
 /** Whether some of a render's values have become secret, by being encrypted or moved into a Secret. */
 function needsMasking({ details }: Stored, { secrets }: IdentifiedPackage): boolean {
   return secrets !== undefined && details?.secrets !== secrets;
@@ -179,9 +174,7 @@ function isBehind(stored: Stored, found: IdentifiedPackage): boolean {
 }
 
 function editRender(context: StepContext, id: number, edit: (render: Stored) => Partial<Stored>): Promise<void> {
-  return editAddon(context, ({ renders }: Addon) => ({
-    renders: renders.map((each) => (each.id === id ? { ...each, ...edit(each) } : each)),
-  }));
+  return editAddon(context, (addon) => withEditedRender(addon, id, edit));
 }
 
 /** The stored form of an outcome. Adds its manifests to the bodies. */
@@ -198,10 +191,7 @@ async function store(change: Change, outcomes: readonly Outcome[]): Promise<void
   const { name, request, ports } = change;
   const results = await Promise.all(outcomes.map(async (each) => [request, await prepared(change, each)] as const));
   try {
-    await ports.view.update((situation) => {
-      ports.view.bodies.add(outcomes.flatMap(({ render }) => [...render.objects, ...render.hooks]));
-      return withRenders(situation, results);
-    });
+    await ports.view.update((situation) => withRenders(situation, results));
   } catch (cause) {
     if (isAborted(cause)) throw cause;
     throw new KeelsonError("Refused", `the render of package ${name} cannot be stored: ${messageOf(cause)}`, { cause });

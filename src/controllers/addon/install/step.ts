@@ -1,5 +1,5 @@
 import type { Term } from "../../../runtime/index.ts";
-import { type Addon, Draft } from "../core/index.ts";
+import { type Addon, Draft, type Render } from "../core/index.ts";
 import { addonIdentity } from "../state/identity.ts";
 import type { PackagesPorts } from "./ports.ts";
 
@@ -33,6 +33,15 @@ export function editAddon(
     draft.editAddon(name, () => changes);
     return draft.state;
   });
+}
+
+/** The renders of a record, with a change to one of them. */
+export function withEditedRender(
+  { renders }: Addon,
+  id: number,
+  edit: (render: Render) => Partial<Render>,
+): Pick<Addon, "renders"> {
+  return { renders: renders.map((each) => (each.id === id ? { ...each, ...edit(each) } : each)) };
 }
 
 /** The field manager of the objects of packages. */

@@ -2,7 +2,17 @@
 import type { Render } from "../../../history/index.ts";
 import { inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
 import { digestOf, type KubeObject, parseJson } from "../../../object/index.ts";
-import { type Addon, isInstalled, renderOf, type Settings, type Render as Stored } from "../core/index.ts";
+import {
+  type Addon,
+  isInstalled,
+  type Named,
+  renderOf,
+  type Settings,
+  type Render as Stored,
+  type Version,
+  wantedOf,
+} from "../core/index.ts";
+import type { SetView } from "../cycle/view.ts";
 import type { Bodies } from "../stored/bodies.ts";
 import { bodyKeyOf } from "../stored/members.ts";
 import { identityOf } from "../stored/rendered.ts";
@@ -61,6 +71,11 @@ export function activeRender(addon: Addon | undefined): Stored | undefined {
 /** The render that ran last. It differs from the active one if the package was removed, or rolled back to before its installation. */
 export function lastRender(addon: Addon | undefined): Stored | undefined {
   return addon && renderOf(addon, addon.history.findLast(({ version }) => isInstalled(version))?.version.render);
+}
+
+/** The version of a package's accepted files. Undefined if it has none, or while its manifests are not loaded. */
+export function wantedVersion(view: SetView, subject: Named): Version | undefined {
+  return view.choiceOf(subject.name) && wantedOf(view.situation, subject);
 }
 
 /** Gives the objects or hooks of a render the mode and folder that the package has now. Pure. */
