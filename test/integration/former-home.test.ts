@@ -7,11 +7,11 @@ import {
   configMap,
   describeWithApiServer,
   file,
-  type Live,
   pathOf,
   reconciled,
   startDaemon,
 } from "./addon-fixture/index.ts";
+import { restore } from "./released-state.case.ts";
 
 describeWithApiServer("the state that an older release kept in kube-system", (plane) => {
   let admin: Admin;
@@ -22,49 +22,20 @@ describeWithApiServer("the state that an older release kept in kube-system", (pl
 
   const rootOf = (namespace: string, resource: string) => `/api/v1/namespaces/${namespace}/${resource}`;
 
-  /** Moves the stored state of an add-on set to kube-system, where older Keelson releases kept it. */
-  async function moveBack(set: string): Promise<void> {
-    const secrets = await admin.list(`${rootOf("keelson-system", "secrets")}?labelSelector=keelson.dev%2Fset%3D${set}`);
-    const status = await admin.find(`${rootOf("keelson-system", "configmaps")}/keelson-status-${set}`);
-    for (const [resource, object] of [["configmaps", status], ...secrets.map((each) => ["secrets", each])] as [
-      string,
-      Live,
-    ][]) {
-      const { name, labels, annotations = {} } = object.metadata;
-      const { "keelson.dev/imported": _, "keelson.dev/instance": __, ...kept } = annotations;
-      const metadata = { name, namespace: "kube-system", labels, annotations: kept };
-      const kind = resource === "secrets" ? "Secret" : "ConfigMap";
-      const { data, type } = object;
-      const copy = { apiVersion: "v1", kind, metadata, data, ...(type === undefined ? {} : { type }) };
-      await admin.create(rootOf("kube-system", resource), copy);
-      await admin.delete(`${rootOf("keelson-system", resource)}/${name}`);
-    }
-  }
-
   it("is imported once: held prunes continue, and a rollback to its revisions needs --yes", async () => {
-    const a = reconciled(configMap("former-a"));
+    await restore(admin, "a8975de", "/elsewhere");
+    const plain = reconciled(configMap("a8975de-plain", { a: "good" }));
     const revisions = { namespace: "keelson-system", limit: 20 };
-    const first = await startDaemon(plane(), {
-      set: "former",
-      revisions,
-      files: { "a.yaml": file(a), "b.yaml": file(reconciled(configMap("former-b"))) },
-    });
-    await first.statusWhere("it has a revision", ({ revision }) => revision === 1);
-    first.remove("a.yaml");
-    first.remove("b.yaml");
-    await first.statusWhere("both are held", ({ summary }) => summary.held === 2);
-    await first.stop();
-    await moveBack("former");
+    const daemon = await startDaemon(plane(), { set: "a8975de", revisions, files: { "plain.yaml": file(plain) } });
 
-    const second = await startDaemon(plane(), { set: "former", files: { "a.yaml": file(a) } });
-
-    await second.statusWhere("one is still held", ({ summary }) => summary.held === 1 && summary.converged === 1);
-    expect(await admin.get(pathOf(configMap("former-b")))).toBeDefined();
-    const { metadata } = await admin.find(`${rootOf("keelson-system", "configmaps")}/keelson-status-former`);
+    await daemon.statusWhere("they are still held", ({ summary }) => (summary.held ?? 0) >= 2 && summary.desired === 1);
+    for (const name of ["held1", "held2", "rolled"])
+      expect(await admin.get(pathOf(configMap(`a8975de-${name}`)))).toBeDefined();
+    const { metadata } = await admin.find(`${rootOf("keelson-system", "configmaps")}/keelson-status-a8975de`);
     expect(metadata.annotations["keelson.dev/imported"]).toMatch(/^\d{4}-/);
     const client = await clientOf(plane());
-    const ports = { client, set: "former", revisionNamespace: "keelson-system", signal: AbortSignal.timeout(10_000) };
-    await expect(requestRollback(ports, { by: "me", now: 0, revision: 1 })).rejects.toMatchObject({ code: "Refused" });
+    const ports = { client, set: "a8975de", revisionNamespace: "keelson-system", signal: AbortSignal.timeout(10_000) };
+    await expect(requestRollback(ports, { by: "me", now: 0, revision: 3 })).rejects.toMatchObject({ code: "Refused" });
     client.close();
   });
 

@@ -1,29 +1,12 @@
-// testdata/state-COMMIT.json is the cluster state that an older Keelson release, built at COMMIT, left after these steps:
-// - Five ConfigMaps were applied (revision 1).
-// - Two were removed from the source, but --prune-limit blocked their deletion (revision 2).
-// - The ConfigMap "rolled" was changed (revision 3) and rolled back (revision 4).
-// - The ConfigMap "paused" was edited while reconciliation of its manifest file was paused.
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { RevisionStore } from "../../src/history/index.ts";
+import { Revisions, readSet } from "../../src/controllers/addon/index.ts";
 import { requestRollback } from "../../src/operations/history/rollback.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { Admin, clientOf, configMap, file, namespace, pathOf, reconciled, startDaemon } from "./addon-fixture/index.ts";
-
-async function restore(admin: Admin, release: string, directory: string) {
-  await admin.apply(pathOf(namespace("keelson-system")), namespace("keelson-system"), "test");
-  for (const object of JSON.parse(readFileSync(join(import.meta.dirname, `testdata/state-${release}.json`), "utf8"))) {
-    for (const [key, text] of Object.entries<string>(object.data)) {
-      if (key.startsWith("pause."))
-        object.data[key] = JSON.stringify({ ...JSON.parse(text), until: new Date(Date.now() + 3_600_000) });
-      if (key === "status.json") object.data[key] = JSON.stringify({ ...JSON.parse(text), path: directory });
-    }
-    await admin.create(pathOf(object).replace(/\/[^/]+$/, ""), object);
-    await admin.patch(pathOf(object), { metadata: { managedFields: object.metadata.managedFields } });
-  }
-}
+import { Admin, clientOf, configMap, file, pathOf, reconciled, startDaemon } from "./addon-fixture/index.ts";
+import { restore } from "./released-state.case.ts";
 
 describeWithControlPlane("state that a released version stored", (plane) => {
   it.each(["a8975de", "df04a6d"])("of %s keeps its rollback, pause, held prunes and revisions", async (set) => {
@@ -68,7 +51,7 @@ describeWithControlPlane("state that a released version stored", (plane) => {
       "good",
       "good",
     ]);
-    const third = await new RevisionStore({ client, set, ...revisions }).load(3, signal);
+    const third = await new Revisions(await readSet(client, { set, revisions }, signal)).load(3, signal);
     expect(third.contents.map(({ manifest }) => JSON.parse(manifest.body).data.a)).toEqual(["good", "good", "bad"]);
     await requestRollback(
       { client, set, revisionNamespace: revisions.namespace, signal },

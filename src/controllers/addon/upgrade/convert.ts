@@ -1,7 +1,7 @@
 // Replaces the stores of an earlier release by the state. Until that is stored, nothing is deleted, so the import can be
 // repeated. Afterwards the fence's annotation tells the next leader what is left to do.
 import { isKeelsonError } from "../../../errors/index.ts";
-import { ownSelector, revisionSelector, SecretStore } from "../../../history/index.ts";
+import { ownSelector, revisionSelector, SECRETS, SecretStore } from "../../../history/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { State } from "../core/index.ts";
 import { addonKey, CONTROL_KEYS, parseControl } from "../state/control.ts";
@@ -22,9 +22,7 @@ export interface ConversionPorts {
 }
 
 /**
- * Fences earlier releases, stores the imported state, and deletes their stores.
- *
- * @throws KeelsonError if the state was not stored. After any later failure, {@link finishConversion} is still due.
+ * Fences earlier releases, and stores the imported state. {@link finishConversion} is due afterwards.
  */
 export async function convert(
   ports: ConversionPorts & {
@@ -34,10 +32,24 @@ export async function convert(
   { state, nodes }: Imported,
   signal: AbortSignal,
 ): Promise<void> {
+  await tryToStore(ports, signal);
   await fence(ports.client, ports.names, signal);
   await ports.nodes.storeImported(nodes, signal);
   await ports.save(state);
-  await finishConversion(ports, signal).catch(() => {});
+}
+
+/** A dry run, so that earlier releases go on working while the state cannot be stored. */
+async function tryToStore(
+  { client, revisionNamespace: namespace }: ConversionPorts,
+  signal: AbortSignal,
+): Promise<void> {
+  const metadata = { namespace, name: "keelson-dry-run" };
+  const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata });
+  await client
+    .create(SECRETS, metadata, body, { fieldManager: "keelson", dryRun: true, signal })
+    .catch((error: unknown) => {
+      if (!isKeelsonError(error, "NamespaceNotFound", "AlreadyExists")) throw error;
+    });
 }
 
 /**

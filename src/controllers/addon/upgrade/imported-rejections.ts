@@ -1,6 +1,6 @@
 // Finds the versions that an earlier release has rolled back automatically, and that no user has allowed again. Pure.
 import { type Digest, digestOf } from "../../../object/index.ts";
-import { type Addon, activeOf, type Files, type Manifests, NO_OVERRIDES, type Version } from "../core/index.ts";
+import { type Addon, activeOf, type Files, type Manifests, NO_OVERRIDES } from "../core/index.ts";
 import type { Control } from "../state/control.ts";
 
 /** The `content` of those versions. One that no revision has kept is found only in `files`. */
@@ -8,28 +8,19 @@ export function rejectedOf(control: Control, addons: ReadonlyMap<string, Addon>,
   const barred = barredIn(control);
   if (barred.size === 0) return [];
   const contents = [...addons].flatMap(([name, addon]) => {
-    const { history, renders } = addon;
-    const isBarred = ({ manifests, render: id }: Pick<Version, "manifests" | "render">): boolean => {
-      const render = renders.find((each) => each.id === id);
-      if (render === undefined) return barred.has(plainInputOf(manifests));
-      return [render.input, render.details?.input].some((input) =>
-        barred.has(digestOf([input ?? "", versionDigest(manifests)])),
-      );
-    };
-    const offered = files?.addons.get(name)?.source;
-    const versions = [
-      ...history.map(({ version }) => version).filter(isBarred),
-      ...(history.at(-1)?.automatic === undefined ? [] : history.slice(-2, -1).map(({ version }) => version)),
-    ];
-    const inputs = [...renders.map(({ input }) => input), offered?.input ?? []].flat();
-    const barredInputs = inputs.filter((input) => barred.has(digestOf(["input", input])));
+    const [versions, offered] = [addon.history.map(({ version }) => version), files?.addons.get(name)?.source];
+    const inputs = [...addon.renders.map(({ input }) => input), offered?.input ?? ""];
+    const plain = [...versions.map(({ manifests }) => manifests), offered?.plain ?? []].flat();
+    const undone = addon.history.at(-1)?.automatic === undefined ? [] : versions.slice(-2, -1);
     return [
-      ...versions.map(({ content }) => content),
-      ...history.flatMap(({ version: { content } }) =>
-        barredInputs.includes(content.split(" ")[0] ?? "") ? content : [],
-      ),
-      ...barredInputs.map((input) => `${input} ${NO_OVERRIDES}`),
-      ...(offered?.plain !== undefined && barred.has(plainInputOf(offered.plain)) ? [offered.plain.digest] : []),
+      ...undone.map(({ content }) => content),
+      ...plain.filter((each) => barred.has(plainInputOf(each))).map(({ digest }) => digest),
+      ...inputs
+        .filter((input) => barred.has(digestOf(["input", input])))
+        .flatMap((input) => [
+          `${input} ${NO_OVERRIDES}`,
+          ...versions.map(({ content }) => content).filter((content) => content.startsWith(`${input} `)),
+        ]),
     ].filter((content) => content !== activeOf(addon).content);
   });
   return [...new Set(contents)];
@@ -48,12 +39,4 @@ function barredIn({ rejected = new Map(), pins = [] }: Control): ReadonlySet<str
 /** How earlier releases identified plain files. */
 function plainInputOf({ members }: Manifests): Digest {
   return digestOf([...members.values()].map(({ digest }) => digest).sort());
-}
-
-/** How they identified the objects of a package. */
-function versionDigest({ members }: Manifests): Digest {
-  const upgraded = [...members.values()].filter(
-    ({ role, isEnsureExists }) => role !== "crd" && isEnsureExists !== true,
-  );
-  return digestOf(upgraded.map(({ digest }) => digest).sort());
 }

@@ -1,8 +1,9 @@
 /**
  * # upgrade: the stores of earlier releases
  *
- * `importState` reads them as a state, and writes nothing. `convert` fences those releases, stores that state, and deletes
- * their stores. It can be killed at any point. Nothing else reads their formats, and the readers are loaded on demand.
+ * `importState` reads them as a state, and writes nothing. `convert` fences those releases and stores that state, and
+ * `finishConversion` deletes their stores. Both can be killed at any point. Nothing else reads their formats, and the readers
+ * are loaded on demand.
  */
 export { type ConversionPorts, convert, finishConversion } from "./convert.ts";
 export { type Imported, type ImportOptions, importState } from "./import-state.ts";

@@ -79,20 +79,13 @@ const RUN = v.object({
   failures: v.number(),
   failure: v.optional(v.object({ message: v.string(), retryAt: v.number(), retry: v.optional(v.number()) })),
 });
-const RENDER = v.object({
+/** The state keeps a render's details as they are, so only those that the import relies on are checked. */
+const RENDER = v.looseObject({
   ...v.entriesFromList(["folder", "input", "namespace"], v.string()),
-  ...v.entriesFromList(["digest", "merged", "id", "overriddenId", "secrets", "adopted"], TEXT),
-  ...v.entriesFromList(["skipsHooks", "isEnsureExists", "owesUpgrade", "isUpgrade", "holdsRemovals"], FLAG),
-  ...v.entriesFromList(["needsRefresh", "sharesCapabilities"], FLAG),
-  ...v.entriesFromList(["warnings", "blank", "rollbackHooks", "succeededJobs", "generatedSecrets"], v.optional(TEXTS)),
+  ...v.entriesFromList(["digest", "merged", "id", "overriddenId"], TEXT),
   pack: v.object({ name: v.string(), chunks: v.number() }),
-  files: v.optional(v.number()),
   progress: v.optional(RUN),
   chart: CHART,
-  expiry: v.optional(v.object({ object: v.string(), at: v.number() })),
-  capabilities: v.optional(v.object({ version: v.string(), apis: v.string(), promised: TEXT, unavailable: TEXTS })),
-  parts: v.optional(v.object({ rest: v.string(), values: v.array(v.tuple([v.string(), v.string()])) })),
-  optionalValues: v.optional(v.record(v.string(), v.string())),
 });
 const HEAD: v.GenericSchema<string, OldRecord<Packed>> = v.pipe(
   v.string(),

@@ -50,7 +50,7 @@ const SUMMARY: v.GenericSchema<string, RevisionSummary> = v.pipe(
 );
 
 type StoredRef = Omit<PackageRef, "isChart"> & { readonly isChart?: boolean };
-/** @internal */
+/** A reference to a package, as it is stored. */
 export const PACKAGE_REF: v.GenericSchema<StoredRef> = v.object({
   name: v.string(),
   namespace: v.string(),

@@ -1,0 +1,115 @@
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { type Clock, systemClock } from "../../src/async/index.ts";
+import { namesOf } from "../../src/controllers/addon/state/identity.ts";
+import { readOwn, writeOwn } from "../../src/controllers/addon/state/own-config-map.ts";
+import { FenceKeeper, fence } from "../../src/controllers/addon/stored/fence.ts";
+import { NodeEntries, type NodeEntriesPorts } from "../../src/controllers/addon/stored/nodes.ts";
+import type { KubeClient } from "../../src/kube/index.ts";
+import type { ChangeLog } from "../../src/log/index.ts";
+import { Admin, clientOf, describeWithApiServer } from "./addon-fixture/index.ts";
+
+describeWithApiServer("what followers write", (plane) => {
+  let admin: Admin;
+  let client: KubeClient;
+  beforeAll(async () => {
+    [admin, client] = [await Admin.of(plane()), await clientOf(plane())];
+  });
+  afterAll(() => {
+    admin.close();
+    client.close();
+  });
+
+  const { signal } = new AbortController();
+  const changeLog = { report: () => true, clear: () => {} } as unknown as ChangeLog;
+  const time = { now: 0 };
+  const clock: Clock = Object.assign(Object.create(systemClock), { monotonic: () => time.now });
+  const pathOf = (name: string) => `/api/v1/namespaces/keelson-system/configmaps/${name}`;
+  const entriesOf = (set: string, node: string, more: Partial<NodeEntriesPorts> = {}) =>
+    new NodeEntries({
+      client,
+      clock,
+      changeLog,
+      names: namesOf(set),
+      node,
+      access: "join",
+      isLagging: () => true,
+      ...more,
+    });
+  const namesIn = async (nodes: NodeEntries) => {
+    await nodes.read(signal);
+    await nodes.expire({ signal });
+    return [...nodes.entries.keys()].sort();
+  };
+
+  it("has a generation that never decreases, also after a restart or a loss", async () => {
+    await entriesOf("rise", "a").report({ digest: "x", generation: 3 }, signal);
+    const restarted = entriesOf("rise", "a");
+    await restarted.report({ digest: "y", generation: 0 }, signal);
+    await admin.delete(pathOf("keelson-nodes-rise"));
+    await restarted.storeAgain(signal);
+
+    const other = entriesOf("rise", "b");
+    await other.read(signal);
+    expect([...other.entries]).toEqual([["a", { digest: "y", generation: 3 }]]);
+  });
+
+  it("keeps an earlier release's digest until the node has matched a generation", async () => {
+    const name = namesOf("mixed").nodesConfigMap;
+    await writeOwn(client, name, { data: { a: "old" }, manager: "test", signal });
+    const nodes = entriesOf("mixed", "a");
+
+    await nodes.report({ digest: "x", generation: 0 }, signal);
+    expect((await readOwn(client, name, signal))?.data).toEqual({ a: "old" });
+    await nodes.report({ digest: "x", generation: 2 }, signal);
+    expect((await readOwn(client, name, signal))?.data).toEqual({ a: "x" });
+  });
+
+  it("has no entry for a workstation", async () => {
+    const nodes = entriesOf("laptop", "a", { access: "update" });
+    await nodes.report({ digest: "x", generation: 1 }, signal);
+
+    expect([nodes.node, await admin.get(pathOf("keelson-nodes-laptop"))]).toEqual([undefined, undefined]);
+  });
+
+  it("ends the entry of a Pod three minutes after the Pod", async () => {
+    await entriesOf("pods", "gone", { isPod: true }).report({ digest: "x", generation: 2 }, signal);
+    const nodes = entriesOf("pods", "own", { isPod: true });
+    await nodes.report({ digest: "y", generation: 0 }, signal);
+
+    expect(await namesIn(nodes)).toEqual(["gone", "own"]);
+    time.now += 170_000;
+    expect(await namesIn(nodes)).toEqual(["gone", "own"]);
+    time.now += nodes.againInMs;
+    expect(await namesIn(nodes)).toEqual(["own"]);
+  });
+
+  it("ends the entry of a missing Node only if hosts are named like Nodes", async () => {
+    await entriesOf("hosts", "gone").report({ digest: "x", generation: 2 }, signal);
+    const nodes = entriesOf("hosts", "own");
+    await nodes.report({ digest: "y", generation: 0 }, signal);
+    expect(await namesIn(nodes)).toEqual(["gone", "own"]);
+
+    await admin.create("/api/v1/nodes", { apiVersion: "v1", kind: "Node", metadata: { name: "own" } });
+    time.now += nodes.againInMs;
+    expect(await namesIn(nodes)).toEqual(["own"]);
+  });
+
+  it("has the fence again after its removal, but only in a set that had one", async () => {
+    const names = namesOf("kept");
+    const [keeper, read] = [
+      new FenceKeeper({ client, names, changeLog }),
+      () => readOwn(client, names.controlConfigMap, signal),
+    ];
+    await keeper.keep(undefined, signal);
+    expect(await read()).toBeUndefined();
+
+    await fence(client, names, signal);
+    const whole = (await read())?.data;
+    await admin.patch(pathOf(names.controlConfigMap), { data: { "suspended.json": null } });
+    await keeper.keep(await read(), signal);
+    expect((await read())?.data).toEqual(whole);
+    await admin.delete(pathOf(names.controlConfigMap));
+    await keeper.keep(undefined, signal);
+    expect((await read())?.data).toEqual(whole);
+  });
+});
