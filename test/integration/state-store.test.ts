@@ -1,52 +1,22 @@
-import { createHash } from "node:crypto";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { type Addon, EMPTY_STATE, manifestsOf, type State } from "../../src/controllers/addon/core/index.ts";
+import { EMPTY_STATE, type State } from "../../src/controllers/addon/core/index.ts";
 import { parseControl } from "../../src/controllers/addon/state/control.ts";
 import { namesOf } from "../../src/controllers/addon/state/identity.ts";
 import { readOwn, writeOwn } from "../../src/controllers/addon/state/own-config-map.ts";
-import { fence, StateStore, withoutFence } from "../../src/controllers/addon/stored/index.ts";
+import { fence } from "../../src/controllers/addon/stored/fence.ts";
+import { StateStore } from "../../src/controllers/addon/stored/index.ts";
+import { withVersion } from "../../src/controllers/addon/stored/samples.case.ts";
 import type { KubeClient } from "../../src/kube/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin, clientOf, namespace, pathOf } from "./addon-fixture/index.ts";
 
 const SYSTEM = "/api/v1/namespaces/keelson-system";
-const digestOf = (text: string) => `v1:${createHash("sha256").update(text).digest("hex").slice(0, 32)}`;
 
-/** A plain add-on of four objects, with this many versions. */
-function addonOf(name: string, versions: number): Addon {
-  const keys = ["Deployment.apps", "Service", "ConfigMap", "ServiceAccount"].map(
-    (kind) => `${kind}/kube-system/${name}`,
-  );
-  const history = Array.from({ length: versions }, (_, at) => {
-    const manifests = manifestsOf(
-      keys.map((key) => [key, { digest: digestOf(key + at), file: `${name}/all.yaml`, role: "other" }]),
-    );
-    return { revision: at + 1, version: { id: manifests.digest, content: manifests.digest, manifests } };
-  });
-  const source = {
-    digest: digestOf(name),
-    plain: history.at(-1)!.version.manifests,
-    overrides: "",
-    mentions: new Set(keys),
-    protects: new Set<string>(),
-  };
-  return {
-    source,
-    settings: { mode: "Reconcile", skipsHooks: false, rollsBack: false, after: [] },
-    lastEdit: 1,
-    renders: [],
-    history,
-  };
-}
-
-function withAddons(state: State, names: readonly string[], versions = 1): State {
-  const [addons, inventory] = [new Map(state.addons), new Map(state.inventory)];
-  for (const name of names) {
-    addons.set(name, addonOf(name, versions));
-    for (const [key, member] of addons.get(name)!.source!.plain!.members)
-      inventory.set(key, { addon: name, member, since: 1, wasCreated: true });
-  }
-  return { ...state, generation: state.generation + 1, digest: digestOf(names.join()), addons, inventory };
+/** The next state, with this many further versions of these add-ons. */
+function withAddons(store: StateStore, before: State, names: readonly string[], versions = 1): State {
+  let state = before;
+  for (let at = 0; at < versions; at++) state = withVersion(state, names, `${state.revision}`, store.bodies);
+  return state;
 }
 
 describeWithControlPlane("the stored state of the life cycle", (plane) => {
@@ -71,7 +41,7 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
     expect(await store.load(signal)).toBeUndefined();
     let state = EMPTY_STATE;
     for (let at = 0; at < updates; at++) {
-      state = withAddons(state, [`a${at}`]);
+      state = withAddons(store, state, [`a${at}`]);
       await store.save(state, signal);
     }
     return { store, state };
@@ -80,29 +50,31 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
   it("has 2,000 add-ons, and writes only the one that changes", async () => {
     const { store } = await started("large", 0);
     const large = withAddons(
+      store,
       EMPTY_STATE,
       Array.from({ length: 2000 }, (_, at) => `addon-${at}`),
-      5,
+      2,
     );
     await store.save(large, signal);
     const before = new Set((await secretsOf("large")).map(({ metadata }) => metadata.name));
-    const edited = withAddons(large, ["addon-7"], 6);
+    const edited = withAddons(store, large, ["addon-7"]);
 
     await store.save(edited, signal);
     await store.save(edited, signal);
 
     const added = (await secretsOf("large")).filter(({ metadata }) => !before.has(metadata.name));
-    expect(added.map(({ data }) => data.gzip.length < 4096)).toEqual([true]);
+    expect(added.map(({ data }) => data.gzip.length < 4096)).toEqual([true, true]);
     const state = await loaded("large");
-    expect([state?.addons.size, state?.inventory.size]).toEqual([2000, 8000]);
+    expect([state?.addons.size, state?.inventory.size]).toEqual([2000, 2000]);
     expect(state?.addons.get("addon-7")).toEqual(edited.addons.get("addon-7"));
   });
 
   it("replaces a long chain of updates, and deletes its Secrets", async () => {
-    const { state } = await started("long", 40);
+    const { store, state } = await started("long", 40);
 
     expect(await loaded("long")).toEqual(state);
-    expect(await secretsOf("long")).toHaveLength(8);
+    expect((await secretsOf("long")).map(({ metadata }) => metadata.name).sort()).toEqual(store.secretNames.toSorted());
+    expect(store.secretNames.length).toBeLessThan(40);
   });
 
   it("is written beside the status, but not over the update of another instance", async () => {
@@ -110,23 +82,22 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
     const other = new StateStore(client, "shared");
     await other.load(signal);
     await admin.patch(statusOf("shared"), { data: { "status.json": "{}" } });
-    const next = withAddons(state, ["first"]);
+    const next = withAddons(store, state, ["first"]);
 
     await store.save(next, signal);
 
-    await expect(other.save(withAddons(state, ["late"]), signal)).rejects.toMatchObject({ code: "Conflict" });
-    await expect(other.rewrite(signal)).rejects.toMatchObject({ code: "Conflict" });
+    await expect(other.save(withAddons(other, state, ["late"]), signal)).rejects.toMatchObject({ code: "Conflict" });
     expect(await loaded("shared")).toEqual(next);
     expect((await admin.find(statusOf("shared"))).data["status.json"]).toBe("{}");
   });
 
-  it.each(["save", "rewrite"])("is written again by %s after it was deleted", async (set) => {
+  it.each(["save", "repair"])("is written again by %s after it was deleted", async (set) => {
     const { store, state } = await started(set);
     for (const { metadata } of await secretsOf(set)) await admin.delete(`${SYSTEM}/secrets/${metadata.name}`);
     await admin.delete(statusOf(set));
-    const next = set === "save" ? withAddons(state, ["next"]) : state;
+    const next = set === "save" ? withAddons(store, state, ["next"]) : state;
 
-    await (set === "save" ? store.save(next, signal) : store.rewrite(signal));
+    await (set === "save" ? store.save(next, signal) : store.repair(signal));
 
     expect(await loaded(set)).toEqual(next);
   });
@@ -150,8 +121,8 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
     ["damaged", "{", /life-cycle.json is damaged/],
     ["incomplete", undefined, /Secret keelson-system\/keelson-objects-incomplete\S+ is gone/],
   ])("is neither used nor replaced if it is %s", async (set, head, message) => {
-    const { state } = await started(set);
-    if (head === undefined) await admin.delete(`${SYSTEM}/secrets/${(await secretsOf(set))[0]!.metadata.name}`);
+    const { state, store: writer } = await started(set);
+    if (head === undefined) await admin.delete(`${SYSTEM}/secrets/${writer.secretNames[0]}`);
     else await admin.patch(statusOf(set), { data: { "life-cycle.json": head } });
     const { data } = await admin.find(statusOf(set));
     const store = new StateStore(client, set);
@@ -170,7 +141,9 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
     expect([await fence(client, names, signal), await fence(client, names, signal)]).toEqual([true, false]);
 
     const own = (await readOwn(client, names.controlConfigMap, signal))!;
-    expect(parseControl(own)).toMatchObject({ invalid: [{ kind: "pin" }], suspended: { revision: 999_999_999 } });
-    expect(withoutFence(own).data).toEqual(data);
+    // Earlier releases read these two entries. This one sees what users have asked for.
+    expect(JSON.parse(own.data["suspended.json"]!)).toMatchObject({ revision: 999_999_999 });
+    expect(own.data).toHaveProperty(["pin.upgrade-this-node.json"]);
+    expect(parseControl(own)).toMatchObject({ invalid: [], suspended: { revision: 3 }, setPin: { revision: 2 } });
   });
 });

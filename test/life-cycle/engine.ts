@@ -18,13 +18,13 @@ export function decided(situation: core.Situation, rounds: number, scope?: core.
 
 /** The manifest that the engine applies to an object now, to create it, update it or revert drift. */
 export function writeOf(situation: core.Situation, key: string): core.Member | undefined {
-  const { state, requests, cluster } = situation;
+  const { state, requests } = situation;
   const item = state.inventory.get(key);
   const [member, owner] = [core.memberOf(item), core.named(state, item?.addon)];
   if (member === undefined || owner === undefined || member.isUnread || isInSync(situation, key, member))
     return undefined;
   const isPaused = requests.pausedAddons.has(owner.name) || isObjectPaused(situation, key, member);
-  if (isPaused || !core.isUsable(situation) || cluster.stampOn(key) === core.stampOf(state)) return undefined;
+  if (isPaused || !core.isUsable(situation) || core.isAheadOfState(situation, key)) return undefined;
   if (core.pinOf(situation, owner.name) !== undefined) return member;
   const waits =
     core.isEmptied(situation) || isLeftToHook(situation, owner, member) || isLeftToRefresh(situation, owner, member);

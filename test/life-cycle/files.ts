@@ -108,7 +108,8 @@ export function read(directory: Directory): core.Files {
   const addons = new Map(names.map((name) => [name, readAddon(name, directory[name]!, overrides)]));
   const sources = names.map((name) => `${name}:${addons.get(name)!.source.digest}`);
   const content = [...sources, overrides || []].flat().join("; ");
-  const files = { digest: content.replace(/ value=\w+/g, ""), content, addons };
+  const declaresNothing = [...addons.values()].every(({ source }) => source.plain?.members.size === 0);
+  const files = { digest: content.replace(/ value=\w+/g, ""), content, addons, declaresNothing };
   readings.set(directory, files);
   return files;
 }

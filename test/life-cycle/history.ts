@@ -35,7 +35,10 @@ const OPERATIONS: Record<string, [weight: number, operate: (world: World, args: 
   drift: [1, drift],
   apis: [1, ({ cluster }) => (cluster.apis = cluster.apis === "old" ? "new" : "old")],
   suspect: [1, ({ cluster }) => (cluster.suspects = cluster.suspects.length > 0 ? [] : [`file ${cluster.clock}`])],
-  "other-source": [1, ({ cluster, random }) => random.chance(0.3) && (cluster.source = `source ${cluster.clock}`)],
+  "other-source": [
+    1,
+    ({ cluster, random }) => (cluster.source = random.chance(0.3) ? `source ${cluster.clock}` : cluster.source),
+  ],
   crash: [1, (world, { name }) => world.crash(name)],
   lapse: [1, ({ cluster: { lapsed } }, { name }) => lapsed.delete(name) || lapsed.add(name)],
   confirm: [2, (world) => world.confirm()],

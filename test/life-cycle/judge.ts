@@ -44,8 +44,8 @@ export class Judge {
   readonly #outdatedJobs = new Set<string>();
   /** The inputs whose pre hook has succeeded or may be skipped. */
   readonly #prepared = new Set<string>();
-  /** The objects that were written while the state could not be, since the last accepted files. */
-  readonly unsaved: Set<string> = new Set();
+  /** The objects that were written while the state could not be, since the last accepted files, with their node. */
+  readonly unsaved: Map<string, string> = new Map();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -254,7 +254,9 @@ export class Judge {
   #checkApply({ key, content, addon, stamp }: Extract<Request, { kind: "apply" }>): void {
     this.#checkUnpaused(key);
     check(!content.startsWith("broken"), "invalid-override", key);
-    check(stamp !== undefined || !this.unsaved.has(key), "unsaved-write-undone", key);
+    const { leader } = this.#cluster;
+    check(stamp !== undefined || (this.unsaved.get(key) ?? leader) === leader, "unsaved-write-undone", key);
+    if (stamp === undefined) this.unsaved.delete(key);
     const [before, after, use] = [
       generated(this.#cluster.live.get(key)?.content),
       generated(content),

@@ -1,6 +1,6 @@
 // Checks of whole sequences: convergence, plans, and a rollback of the set.
 import * as core from "../../src/controllers/addon/core/index.ts";
-import { CALM } from "./cluster.ts";
+import { CALM, NODES } from "./cluster.ts";
 import { copyOf, withoutEmpty } from "./edits.ts";
 import { type Directory, declared, declaredBy, hasTrait, isProtecting, keysOf, textOf } from "./files.ts";
 import { check } from "./judge.ts";
@@ -44,8 +44,12 @@ export function converge(world: World, simplify: (directory: Directory) => void 
   cluster.control.pins.clear();
   world.unpause();
   world.retry();
-  // Only another generation ends the protection of unsaved writes.
-  if ([...cluster.live.values()].some(({ stamp }) => stamp === core.stampOf(cluster.state))) world.acceptAgain();
+  // If an unsaved edit was reverted, only its own node or another generation undoes it.
+  const writers = [...cluster.live.values()].map(({ stamp }) => stamp?.split(" ").at(-1));
+  for (const node of NODES.filter((each) => writers.includes(each))) {
+    world.elect(node);
+    world.settle();
+  }
   world.resume(Object.keys(directory));
   const expected: Record<string, string> = Object.assign(
     {},

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { EMPTY_STATE } from "../../src/controllers/addon/core/index.ts";
 import { changesBetween, stateAfter } from "../../src/controllers/addon/stored/changes.ts";
+import { keysIn } from "../../src/controllers/addon/stored/references.ts";
 import { TEST_SEED } from "../seed.ts";
 import { playSteps } from "./history.ts";
 import { SCENARIOS } from "./scenario.ts";
@@ -30,6 +31,24 @@ describe("the stored form of the state", { timeout: 120_000 }, () => {
       playSteps(world, seed);
 
       expect(updates).toBeGreaterThan(0);
+    }
+  });
+
+  it("has the manifest of every object that an update gives to the engine", () => {
+    for (const seed of [...Object.keys(SCENARIOS).map((_, at) => at + 1), TEST_SEED]) {
+      const world = new World(seed);
+      let before = EMPTY_STATE;
+      world.onStore = (state) => {
+        // A new version brings its manifests. Any other has to be stored already.
+        const known = new Set([...keysIn(before), ...keysIn({ ...state, inventory: new Map() })]);
+        expect(
+          [...keysIn(state)].filter((key) => !known.has(key)),
+          `seed ${seed}`,
+        ).toEqual([]);
+        before = world.cluster.state;
+      };
+
+      playSteps(world, seed);
     }
   });
 

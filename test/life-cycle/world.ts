@@ -223,14 +223,6 @@ export class World {
     for (const [name, job] of jobs) if (job.status === "failed") jobs.set(name, { ...job, status: "retry" });
   }
 
-  /** Makes the next generation with a fault that comes and goes. */
-  acceptAgain(): void {
-    for (const suspects of [["a new empty file"], []]) {
-      this.cluster.suspects = suspects;
-      this.settle();
-    }
-  }
-
   deleteByHand(key: string): void {
     this.cluster.live.delete(key);
     this.judge.forget(key);
@@ -268,11 +260,11 @@ export class World {
   applyUnsaved(): void {
     const { cluster } = this;
     const situation = cluster.situation();
-    const stamp = core.mustAccept(situation) ? core.stampOf(cluster.state) : undefined;
+    const stamp = core.mustAccept(situation) ? core.stampOf(situation) : undefined;
     for (const [key, { digest: content }] of core.unsavedMembers(situation)) {
       if (content.startsWith("invalid") || cluster.live.get(key)?.content === content) continue;
       this.send({ kind: "apply", key, content, addon: "", stamp });
-      if (stamp !== undefined) this.judge.unsaved.add(key);
+      if (stamp !== undefined) this.judge.unsaved.set(key, cluster.leader);
     }
   }
 }

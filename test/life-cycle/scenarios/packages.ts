@@ -249,4 +249,15 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
       stage.snapshot([deploy, secret]),
     );
   },
+
+  "other files end a take-over that waits for another add-on's object": (stage) => {
+    const { cm, deploy } = stage.keys;
+    const owner = { [stage.other]: plain({ [cm]: "1" }) };
+    stage.add(owner);
+    stage.add({ ...owner, [stage.extra]: chart({ [cm]: "1" }, { mode: "EnsureExists" }) });
+    stage.add({ ...owner, [stage.extra]: chart({ [deploy]: "1" }, { mode: "EnsureExists" }) });
+    stage.expect(stage.contentOf(deploy), `it still waits: ${stage.world.reasonOf(stage.extra)}`);
+    stage.add({});
+    stage.world.deleteByHand(deploy);
+  },
 };

@@ -155,4 +155,27 @@ export const STATE_SCENARIOS: Record<string, Scenario> = {
     stage.resume(stage.extra);
     stage.expect(stage.contentOf(cm) === "2", "the resume is not applied");
   },
+
+  "a held object returns behind a pause after its versions have expired": (stage) => {
+    const { cm, pvc } = stage.keys;
+    const files = (objects: Record<string, string>) => chart(objects, { hooks: "none" });
+    stage.install(files({ [cm]: "1", [pvc]: "held" }));
+    for (let at = 0; at <= LIMITS.revisions + 1; at++) stage.install(files({ [cm]: `${at}` }));
+    stage.control.pausedObjects.add(pvc);
+    stage.install(files({ [cm]: "1", [pvc]: "2" }));
+    stage.expect(stage.contentOf(pvc) === "held", stage.snapshot([pvc]));
+    stage.world.unpause();
+  },
+
+  "a node undoes its own unsaved edit if that is reverted": (stage) => {
+    const { cm } = stage.keys;
+    const { cluster, world } = stage;
+    stage.install(plain({ [cm]: "1" }));
+    const before = world.newest;
+    world.release({ ...before, [stage.extra]: plain({ [cm]: "2" }) }, [cluster.leader]);
+    world.applyUnsaved();
+    world.release(before);
+    world.settle();
+    stage.expect(stage.contentOf(cm) === "1", "the edit stays");
+  },
 };
