@@ -64,7 +64,7 @@ describeWithControlPlane("automatic rollback", (plane) => {
       "2",
     ]);
     expect(await cluster.admin.find(pathOf(definition("")))).toMatchObject({ spec: definition("new").spec });
-    expect(daemon.controller.metricValues().rolledBack).toEqual(new Set(["dns.yaml"]));
+    expect([...(daemon.controller.metricValues().rolledBack ?? [])]).toEqual(["dns.yaml"]);
     await eventually(
       "an Event",
       async () => (await cluster.admin.list("/api/v1/events?fieldSelector=reason=RolledBack")).length === 1,

@@ -1,16 +1,15 @@
-import { type Clock, formatDuration, withTimeout } from "../../../async/index.ts";
-import { type Engine, secretsMaskOf } from "../../../engine/index.ts";
-import type { Logger } from "../../../log/index.ts";
+import { formatDuration, withTimeout } from "../../../async/index.ts";
+import { secretsMaskOf } from "../../../engine/index.ts";
 import { equalJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { type Entry, type Failure, isChanging, isInstalled } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import { AddonIndex, type AddonWarning, type DesiredRow, rowsOf, type Unready } from "./addon-rows.ts";
 import { CrashWatch } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
 import type { NetworkWatch } from "./network-watch.ts";
 import { OutageCheck } from "./outage-check.ts";
 import type { PodReader } from "./pod-reader.ts";
+import type { HealthPorts } from "./ports.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import type { UpgradeFacts, UpgradeReport } from "./upgrade-facts.ts";
 import { type Lineage, lastHealthyIn, lastRevisionOf } from "./versions.ts";
@@ -25,19 +24,13 @@ import { type Lineage, lastHealthyIn, lastRevisionOf } from "./versions.ts";
 export type HealthVerdict = "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
 
 /** The dependencies of {@link AutomaticRollback}. */
-export interface AutomaticRollbackPorts {
-  readonly view: SetView;
-  readonly engine: Pick<Engine, "health" | "desired">;
+export interface AutomaticRollbackPorts
+  extends Pick<HealthPorts, "view" | "engine" | "clock" | "log" | "connection" | "onChange"> {
   readonly facts: UpgradeFacts;
   readonly pods: PodReader;
   readonly network: NetworkWatch;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly connection: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined } | undefined;
   /** Called with the workloads whose Pod templates are about to be rolled back. */
   readonly onReject: (rows: readonly DesiredRow[]) => void;
-  /** Called when a verdict, a report or a saved time has changed. */
-  readonly onChange: () => void;
 }
 
 /** A verdict that the state does not reflect yet. */
@@ -86,12 +79,11 @@ export class AutomaticRollback {
   #warnings: readonly AddonWarning[] = [];
 
   constructor(ports: AutomaticRollbackPorts) {
-    const { view, engine, clock, log, network, connection } = ports;
+    const { view, network } = ports;
     this.#ports = ports;
     this.#crashes = new CrashWatch(ports);
     this.#outages = new OutageCheck({
-      ...{ engine, clock, log },
-      isAnswering: () => connection?.isAnswering !== false,
+      ...ports,
       networkOutage: () => network.outage,
       onOutage: () => this.#crashes.noteOutage(),
       onLasted: (until) => {

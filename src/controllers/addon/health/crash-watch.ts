@@ -1,24 +1,16 @@
-import type { Clock } from "../../../async/index.ts";
 import { describeRef } from "../../../object/index.ts";
 import { activeOf } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import { gatedIn, rowsOf, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
 import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
+import type { HealthPorts } from "./ports.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of a {@link CrashWatch}. */
-export interface CrashWatchPorts {
-  readonly view: SetView;
-  readonly clock: Clock;
+export interface CrashWatchPorts extends Pick<HealthPorts, "view" | "clock" | "connection"> {
   readonly pods: PodReader;
   readonly facts: UpgradeFacts;
-  /**
-   * `unansweredAt` is the last time at which a request got no response. It reveals an outage that began and ended between
-   * two updates.
-   */
-  readonly connection: { readonly unansweredAt?: number | undefined } | undefined;
 }
 
 /** A crash loop in the version that became active in `revision`. */

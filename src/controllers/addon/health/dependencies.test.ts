@@ -90,6 +90,7 @@ it.each(ROWS)("a package waits for $name", async ({ row, choice, typo, after = "
       situation: { state, cluster },
       source: { packages: [], rules: { dependencies: [dependency] } },
       choiceOf: (name: string) => ({ reason: { kind: name === "web" ? "dependency" : (choice ?? "current") } }),
+      control: {},
       rowOf: () => object,
     },
     engine: { health: { isSynced: true } },

@@ -1,25 +1,27 @@
-import type { Clock } from "../../../async/index.ts";
-import type { Engine, ObjectRow } from "../../../engine/index.ts";
-import type { Logger } from "../../../log/index.ts";
+import type { ObjectRow } from "../../../engine/index.ts";
 import { equalJson, type ObjectRef, parseRefKey } from "../../../object/index.ts";
 import type { Dependency } from "../candidates/rules.ts";
-import { type Addon, activeOf, isChanging, isReady, type Member, type Reason } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
+import {
+  type Addon,
+  activeOf,
+  isChanging,
+  isReady,
+  type Member,
+  named,
+  type Reason,
+  runsItsFiles,
+} from "../core/index.ts";
+import { whyStuck } from "../cycle/why.ts";
 import type { SavedHealth } from "../state/saved-health.ts";
 import { AddonIndex, type DesiredRow, delayedIn, gatedIn, packageOf, rowsOf, type Unready } from "./addon-rows.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
+import type { HealthPorts } from "./ports.ts";
 
 /** The collaborators of {@link Dependencies}. */
-export interface DependenciesPorts {
-  readonly view: SetView;
-  readonly engine: Pick<Engine, "health">;
+export interface DependenciesPorts extends Pick<HealthPorts, "view" | "engine" | "clock" | "log" | "onChange"> {
   readonly pods: Pick<PodReader, "read">;
   /** Why one of these objects does not count as ready. */
   readonly unreadyIn: (rows: readonly DesiredRow[]) => Unready | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Called when a wait begins or ends, or its reason changes. */
-  readonly onChange: () => void;
 }
 
 /** An installation or upgrade that waits for other add-ons. `file` and `line` locate its `keelson.dev/after`. */
@@ -50,19 +52,11 @@ const NODES_EVERY_MS = 15_000;
 
 const UNSETTLED: Unready = { reason: "the directory has only just changed", isTemporary: true };
 
-/** Why an add-on does not run its files, by the reason of its choice, and whether that ends without a user's action. */
-const OBSTACLES: Readonly<Partial<Record<Reason["kind"], readonly [text: string, isTemporary: boolean]>>> = {
-  "invalid-request": ["has an invalid control entry", false],
-  pinned: ["is rolled back", false],
-  "pin-expired": ["has an invalid control entry", false],
-  "pin-refused": ["has an invalid control entry", false],
-  rejected: ["is rolled back", false],
-  dependency: ["waits for its own dependencies", false],
-  conflict: ["declares an object that another add-on keeps", false],
-  lagging: ["waits for a leader that has its files", false],
-  rendering: ["is being rendered", true],
-  "taking-over": ["is being taken over", true],
-  hooks: ["is running its hooks", true],
+/** What an add-on is doing, by the reason of its choice, if that ends without a user's action. */
+const UNDER_WAY: Readonly<Partial<Record<Reason["kind"], string>>> = {
+  rendering: "being rendered",
+  "taking-over": "being taken over",
+  hooks: "running its hooks",
 };
 
 /** Explains the waits for `keelson.dev/after`, and polls the nodes whose loss can end them. The core decides what waits. */
@@ -165,18 +159,18 @@ export class Dependencies {
     const { view, unreadyIn } = this.#ports;
     if (isReady(view.situation, name)) return undefined;
     const because = (text: string, isTemporary = false): Unready => ({ reason: `${name} ${text}`, isTemporary });
-    const [source, { state, message } = {}] = [view.state.addons.get(name)?.source, packageOf(view, name)];
-    if (source === undefined) return because("declares no object");
+    const [subject, { state, message } = {}] = [named(view.state, name), packageOf(view, name)];
+    if (subject?.addon.source === undefined) return because("declares no object");
     if (state === "failed") return because(`has failed: ${message}`);
-    if (source.error !== undefined) return because("has an error or an empty file");
+    if (subject.addon.source.error !== undefined) return because("has an error or an empty file");
     const { kind = "current" } = view.choiceOf(name)?.reason ?? {};
-    const [obstacle, isTemporary] = OBSTACLES[kind] ?? [];
-    if (obstacle !== undefined) return because(isTemporary && message ? `is ${message}` : obstacle, isTemporary);
-    if (delayedIn(view, name).length > 0) return because("waits for its own dependencies");
-    const rows = rowsOf(view, name);
-    const unready = unreadyIn(rows) ?? (rows.some(hasDrifted) ? because("has drifted", true) : undefined);
-    const isPaused = kind === "paused" || rows.some(({ pausedUntil }) => pausedUntil !== undefined);
-    return unready ?? because(isPaused ? "is waiting for the end of its pause" : "is not applied yet", !isPaused);
+    if (kind === "dependency" || delayedIn(view, name).length > 0) return because("waits for its own dependencies");
+    if (UNDER_WAY[kind] !== undefined) return because(`is ${message ?? UNDER_WAY[kind]}`, true);
+    const [rows, stuck] = [rowsOf(view, name), whyStuck(view, name)];
+    // A pause is no obstacle to an add-on that runs its files already.
+    if (stuck !== undefined && !(kind === "paused" && runsItsFiles(view.situation, subject)))
+      return because(`is ${stuck}`);
+    return unreadyIn(rows) ?? because(rows.some(hasDrifted) ? "has drifted" : "is not applied yet", true);
   }
 
   #setWaits(waits: readonly Wait[]): void {

@@ -1,30 +1,24 @@
-import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { Engine } from "../../../engine/index.ts";
+import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import { KeelsonError } from "../../../errors/index.ts";
-import { type Logger, shellQuote } from "../../../log/index.ts";
+import { shellQuote } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import { AddonIndex, type AddonWarning, type DesiredRow, rowsOf } from "./addon-rows.ts";
 import type { NetworkWatch } from "./network-watch.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
 import type { PodTemplates } from "./pod-templates.ts";
+import type { HealthPorts } from "./ports.ts";
 import { findUnreadConfig, historyOf, type UnreadConfig } from "./unread-config.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of {@link FailedRollbacks}. */
-export interface FailedRollbacksPorts {
-  readonly view: SetView;
-  readonly engine: Pick<Engine, "health" | "desired">;
+export interface FailedRollbacksPorts extends Pick<HealthPorts, "view" | "engine" | "clock" | "log" | "onChange"> {
   readonly facts: Pick<UpgradeFacts, "limitOf" | "rolledBackTo">;
   readonly templates: PodTemplates;
-  readonly clock: Clock;
   readonly pods: PodReader;
   readonly network: Pick<NetworkWatch, "isDown">;
-  readonly log: Logger;
-  readonly onChange: () => void;
 }
 
 /** A workload that is not ready although it was rolled back to the revision `target`. */

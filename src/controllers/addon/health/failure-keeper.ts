@@ -1,26 +1,21 @@
-import { type Clock, linkedController, withTimeout } from "../../../async/index.ts";
-import { type Engine, secretsMaskOf } from "../../../engine/index.ts";
+import { linkedController, withTimeout } from "../../../async/index.ts";
+import { secretsMaskOf } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Failure, FailureStore, PodFailure } from "../../../history/index.ts";
 import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
-import type { Logger } from "../../../log/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
 import { type PodProblem, podProblem } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Entry } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
 import { readPodMask } from "./pod-secrets.ts";
+import type { HealthPorts } from "./ports.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { PODS, podsOf, readLogEnd, workloadResource } from "./workload-pods.ts";
 
 /** The dependencies of a {@link FailureKeeper}. */
-export interface FailureKeeperPorts {
+export interface FailureKeeperPorts extends Pick<HealthPorts, "engine" | "view" | "clock" | "log"> {
   readonly store: Pick<FailureStore, "save">;
-  readonly engine: Pick<Engine, "desired" | "objects">;
-  readonly view: SetView;
-  readonly clock: Clock;
-  readonly log: Logger;
 }
 
 /** One attempt of a hook that runs Pods. */

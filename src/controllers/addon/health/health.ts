@@ -1,11 +1,7 @@
-import type { Clock } from "../../../async/index.ts";
-import type { DesiredSet, Engine } from "../../../engine/index.ts";
-import { FailureStore, type JournalEntry } from "../../../history/index.ts";
-import type { KubeClient } from "../../../kube/index.ts";
-import type { Logger } from "../../../log/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
+import { FailureStore } from "../../../history/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Failure, State } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import type { SavedHealth } from "../state/saved-health.ts";
 import { type AddonWarning, type DesiredRow, isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
@@ -16,33 +12,9 @@ import { FailureKeeper } from "./failure-keeper.ts";
 import { NetworkWatch } from "./network-watch.ts";
 import { mayOnlyLackNodes, PodReader } from "./pod-reader.ts";
 import { PodTemplates } from "./pod-templates.ts";
+import type { HealthPorts } from "./ports.ts";
 import { StuckPods } from "./stuck-pods.ts";
 import { UpgradeFacts, type UpgradeReport } from "./upgrade-facts.ts";
-
-/** The dependencies of {@link Health}. */
-export interface HealthPorts {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly log: Logger;
-  readonly engine: Engine;
-  readonly view: SetView;
-  readonly signal: AbortSignal;
-  readonly set: string;
-  readonly isDaemon: boolean;
-  /** Only a part of the set is applied, so no version is judged. */
-  readonly isPartial: boolean;
-  /** The value of `--rollback-after`, or 0. */
-  readonly defaultMs: number;
-  /** Why this process must not roll anything back; undefined if it may. */
-  readonly refusal?: string | undefined;
-  /** Whether the API server responded to the last request, and when it last did not. */
-  readonly connection?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined } | undefined;
-  /** Appends to the journal. */
-  readonly note: (entry: Omit<JournalEntry, "set" | "instance">) => void;
-  readonly onRollback: (addon: string, cause: string) => void;
-  /** A verdict, a report or a timer has changed. If `isUrgent`, the saved state should be written at once. */
-  readonly onChange: (isUrgent?: boolean) => void;
-}
 
 /** How often `apply --wait` polls nodes. A node can be lost, or return, without a change in the workload's status. */
 const NODES_EVERY_MS = 5_000;
@@ -60,19 +32,16 @@ export class Health {
   readonly #stuckPods: StuckPods;
 
   constructor(ports: HealthPorts, saved?: SavedHealth) {
-    const { client, clock, log, engine, view, signal, set, isDaemon, defaultMs, refusal, connection, note } = ports;
-    const onChange = (): void => ports.onChange();
-    const [pods, templates] = [new PodReader({ client, clock, engine, signal }), new PodTemplates()];
-    const common = { clock, log, engine, view, pods, templates, onChange };
+    const [pods, templates] = [new PodReader(ports), new PodTemplates()];
+    const common = { ...ports, pods, templates };
     const network = new NetworkWatch({ ...common, facts: () => this.#facts });
-    const facts = new UpgradeFacts({ view, clock, pods, network, templates, signal, defaultMs, refusal });
-    const stuckPods = new StuckPods({ ...common, note, isDaemon, stableMsOf: (addon) => facts.stableMsOf(addon) });
-    const onReject = (rows: readonly DesiredRow[]): void => stuckPods.reject(rows);
-    const store = new FailureStore({ client, set, namespace: SYSTEM_NAMESPACE });
+    const facts = new UpgradeFacts({ ...common, network });
+    const stuckPods = new StuckPods({ ...common, stableMsOf: (addon) => facts.stableMsOf(addon) });
+    const store = new FailureStore({ client: ports.client, set: ports.set, namespace: SYSTEM_NAMESPACE });
     [this.#ports, this.#pods, this.network, this.#facts, this.#stuckPods] = [ports, pods, network, facts, stuckPods];
-    this.failures = new FailureKeeper({ store, engine, view, clock, log });
+    this.failures = new FailureKeeper({ ...ports, store });
     this.#dependencies = new Dependencies({ ...common, unreadyIn: (rows) => this.#unreadyIn(rows) });
-    this.#rollback = new AutomaticRollback({ ...common, facts, network, connection, onReject });
+    this.#rollback = new AutomaticRollback({ ...common, facts, network, onReject: (rows) => stuckPods.reject(rows) });
     this.#failedRollbacks = new FailedRollbacks({ ...common, facts, network });
     this.restore(saved);
   }
@@ -175,7 +144,7 @@ export class Health {
 
   /** Call after this process has stored a state. Reports automatic rollbacks, and notes when upgrades began. */
   onStored(before: State, after: State): void {
-    const { note, onRollback, onChange } = this.#ports;
+    const { onRollback, onChange } = this.#ports;
     if (before.addons === after.addons) return;
     let hasBegun = false;
     for (const [name, { history }] of after.addons) {
@@ -183,11 +152,7 @@ export class Health {
       if (active === undefined || active.revision === known?.revision) continue;
       // The next update comes too late if the upgrade takes down the leader's node.
       if (this.#facts.noteUpgrade(name)) hasBegun = true;
-      if (active.automatic === undefined) continue;
-      const { at, reason } = active.automatic;
-      onRollback(name, `rolled back to revision ${active.restores}: ${reason}`);
-      const cause = `automatic rollback of ${name} to ${active.restores}: ${reason}`;
-      note({ at, action: "rollback", cause, result: "accepted" });
+      if (active.automatic) onRollback(name, `rolled back to revision ${active.restores}: ${active.automatic.reason}`);
     }
     if (hasBegun) onChange(true);
   }

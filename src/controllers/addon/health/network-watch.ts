@@ -1,6 +1,4 @@
-import type { Clock } from "../../../async/index.ts";
-import type { DesiredObject, DesiredSet, Engine } from "../../../engine/index.ts";
-import type { Logger } from "../../../log/index.ts";
+import type { DesiredObject, DesiredSet } from "../../../engine/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef, equalJson } from "../../../object/index.ts";
 import type { NodeFacts } from "../../../readiness/index.ts";
@@ -11,18 +9,15 @@ import { NodeReader } from "./node-reader.ts";
 import { blameUpgrades, observeNodes, type Suspect, undecidedNodes } from "./node-rules.ts";
 import type { PodReader } from "./pod-reader.ts";
 import type { PodTemplates } from "./pod-templates.ts";
+import type { HealthPorts } from "./ports.ts";
 import { describeNodes } from "./rollout-notes.ts";
 
 /** The dependencies of a {@link NetworkWatch}. */
-export interface NetworkWatchPorts {
-  readonly engine: Pick<Engine, "health" | "object">;
-  readonly clock: Clock;
+export interface NetworkWatchPorts extends Pick<HealthPorts, "engine" | "clock" | "log" | "onChange"> {
   readonly templates: PodTemplates;
   readonly pods: PodReader;
-  readonly log: Logger;
   /** An add-on's `rollback-after`, and whether automatic rollback is judging an upgrade of it. */
   readonly facts: () => { limitOf(addon: string): number; isUpgraded(addon: string): boolean };
-  readonly onChange: () => void;
 }
 
 /** Nodes whose network an upgrade has taken down. */

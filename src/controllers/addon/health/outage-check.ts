@@ -1,18 +1,12 @@
-import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { Engine } from "../../../engine/index.ts";
+import { throwIfAborted, withTimeout } from "../../../async/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
-import type { Logger } from "../../../log/index.ts";
 import { conditionOf } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
+import type { HealthPorts } from "./ports.ts";
 import { NODES } from "./workload-pods.ts";
 
 /** The dependencies of an {@link OutageCheck}. */
-export interface OutageCheckPorts {
-  readonly engine: Pick<Engine, "health">;
-  readonly clock: Clock;
-  readonly log: Logger;
-  /** Whether the API server responded to the last request. */
-  readonly isAnswering: () => boolean;
+export interface OutageCheckPorts extends Pick<HealthPorts, "engine" | "clock" | "log" | "connection"> {
   /** Describes the nodes whose network an upgrade has broken. */
   readonly networkOutage: () => string | undefined;
   /** Called when a check finds an outage. */
@@ -44,7 +38,7 @@ export class OutageCheck {
 
   /** Whether the API server does not respond. */
   get isAway(): boolean {
-    return !this.#ports.engine.health.isReachable || !this.#ports.isAnswering();
+    return !this.#ports.engine.health.isReachable || this.#ports.connection?.isAnswering === false;
   }
 
   /**
@@ -85,10 +79,7 @@ export class OutageCheck {
 }
 
 /** Describes the cluster outage that prevents judging an upgrade. Undefined if the API server responds and a node is ready. */
-async function clusterOutage(
-  term: Term,
-  { clock, isAnswering }: { readonly clock: Clock; readonly isAnswering: () => boolean },
-): Promise<string | undefined> {
+async function clusterOutage(term: Term, { clock, connection }: OutageCheckPorts): Promise<string | undefined> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return (await hasReadyNode(term)) ? undefined : NO_READY_NODE;
@@ -97,7 +88,7 @@ async function clusterOutage(
       if (isKeelsonError(error, "Forbidden"))
         return "Keelson may not list nodes: apply the output of keelson rbac --rollback-after 5m";
       const isUnanswered = error instanceof KeelsonError && error.httpStatus === undefined;
-      if (attempt === ATTEMPTS.count || !isUnanswered || !isAnswering())
+      if (attempt === ATTEMPTS.count || !isUnanswered || connection?.isAnswering === false)
         return `nodes cannot be listed: ${messageOf(error)}`;
     }
     await clock.sleep(ATTEMPTS.pauseMs, term.signal);

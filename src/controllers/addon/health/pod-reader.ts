@@ -1,5 +1,5 @@
-import { type Clock, Limiter, throwIfAborted, withTimeout } from "../../../async/index.ts";
-import { type Engine, readinessIn } from "../../../engine/index.ts";
+import { Limiter, throwIfAborted, withTimeout } from "../../../async/index.ts";
+import { readinessIn } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { fieldOf, type KubeObject, type ObjectRef, READY_WHEN_ANNOTATION } from "../../../object/index.ts";
@@ -13,16 +13,12 @@ import {
 } from "../../../readiness/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { ignoredNodes, type WorkloadPods } from "./pod-rules.ts";
+import type { HealthPorts } from "./ports.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { allControlledBy, CONTROLLER_REVISIONS, NODES, PODS, workloadResource } from "./workload-pods.ts";
 
 /** The dependencies of a {@link PodReader}. */
-export interface PodReaderPorts {
-  readonly client: KubeClient;
-  readonly clock: Clock;
-  readonly engine: Pick<Engine, "object">;
-  readonly signal: AbortSignal;
-}
+export type PodReaderPorts = Pick<HealthPorts, "client" | "clock" | "engine" | "signal">;
 
 interface Reading {
   /** The workload's resourceVersion when the read began. */

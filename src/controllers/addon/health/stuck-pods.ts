@@ -1,34 +1,24 @@
-import { type Clock, throwIfAborted, withTimeout } from "../../../async/index.ts";
-import type { DesiredSet, Engine } from "../../../engine/index.ts";
+import { throwIfAborted, withTimeout } from "../../../async/index.ts";
+import type { DesiredSet } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
-import type { JournalEntry } from "../../../history/index.ts";
-import type { Logger } from "../../../log/index.ts";
 import { addonOf } from "../../../manifest/index.ts";
 import { describeRef, equalJson } from "../../../object/index.ts";
 import type { PodFacts } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import type { StatefulSetState } from "../state/saved-health.ts";
 import { type AddonWarning, type DesiredRow, isDesired } from "./addon-rows.ts";
 import { isRollingOut, type PodReader } from "./pod-reader.ts";
 import { hasFailedRevision, stuckPod } from "./pod-rules.ts";
+import type { HealthPorts } from "./ports.ts";
 import { RevisionMemory } from "./revision-memory.ts";
 import { PODS } from "./workload-pods.ts";
 
 /** The dependencies of {@link StuckPods}. */
-export interface StuckPodsPorts {
-  readonly view: SetView;
-  readonly engine: Pick<Engine, "health" | "object" | "desired">;
-  readonly clock: Clock;
+export interface StuckPodsPorts
+  extends Pick<HealthPorts, "view" | "engine" | "clock" | "log" | "isDaemon" | "note" | "onChange"> {
   readonly pods: PodReader;
-  readonly log: Logger;
-  /** Only a daemon runs long enough to see whether a revision becomes healthy. */
-  readonly isDaemon: boolean;
   /** For how long the workloads of an add-on must be ready to count as healthy; undefined without automatic rollback. */
   readonly stableMsOf: (addon: string) => number | undefined;
-  /** Appends to the journal. */
-  readonly note: (entry: Omit<JournalEntry, "set" | "instance">) => void;
-  readonly onChange: () => void;
 }
 
 const STABLE_MS = 3_000;

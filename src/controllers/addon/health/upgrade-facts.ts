@@ -1,4 +1,4 @@
-import { type Clock, withTimeout } from "../../../async/index.ts";
+import { withTimeout } from "../../../async/index.ts";
 import {
   activeOf,
   type Entry,
@@ -11,7 +11,6 @@ import {
   type State,
   wantedOf,
 } from "../core/index.ts";
-import type { SetView } from "../cycle/view.ts";
 import type { UpgradeTimes } from "../state/saved-health.ts";
 import { type DesiredRow, delayedIn, packageOf, rowsOf, type Unready, unreadyIn } from "./addon-rows.ts";
 import { stableMsOf } from "./health-timer.ts";
@@ -19,23 +18,17 @@ import type { NetworkWatch } from "./network-watch.ts";
 import { isRollingOut, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { rolloutBlockerOf } from "./pod-rules.ts";
 import type { PodTemplates } from "./pod-templates.ts";
+import type { HealthPorts } from "./ports.ts";
 import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { UpgradeClock } from "./upgrade-times.ts";
 import { type Lineage, lastHealthyIn, lastRevisionOf, lineageOf } from "./versions.ts";
 
 /** The dependencies of {@link UpgradeFacts}. */
-export interface UpgradeFactsPorts {
-  readonly view: SetView;
-  readonly clock: Clock;
+export interface UpgradeFactsPorts extends Pick<HealthPorts, "view" | "clock" | "signal" | "defaultMs" | "refusal"> {
   readonly pods: PodReader;
   readonly network: NetworkWatch;
   readonly templates: PodTemplates;
-  readonly signal: AbortSignal;
-  /** The value of `--rollback-after`. */
-  readonly defaultMs: number;
-  /** Why this process must not roll anything back; undefined if it may. */
-  readonly refusal?: string | undefined;
 }
 
 /** An upgrade that is rolled back unless it becomes healthy. */
