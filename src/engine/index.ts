@@ -47,7 +47,7 @@ export type {
   RefusedObject,
   SetRemark,
 } from "./desired.ts";
-export { type ChartRelease, isEmptySource, NOTHING_DESIRED, resolveDesired } from "./desired.ts";
+export { type ChartRelease, NOTHING_DESIRED, resolveDesired } from "./desired.ts";
 export { desiredTree, initialTree } from "./desired-tree.ts";
 export { type Declaration, describeDuplicates } from "./duplicates.ts";
 export { Engine } from "./engine.ts";

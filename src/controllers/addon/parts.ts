@@ -152,7 +152,7 @@ export class SetParts {
       source: this.#sourceName,
       rollbackAfterMs: limit > 0 ? rollbackAfterMs : 0,
       parts: () => this,
-      limitsOf: memoizeLast((state) => limitsOf(state, limit)),
+      limitsOf: memoizeLast((state) => limitsOf(state, limit || (state.notes.get(state.revision)?.limit ?? 0))),
       settleMs: prune.settleMs,
       isSinglePass: this.#context.mode !== "daemon",
       onEdit: this.#context.onEdit,

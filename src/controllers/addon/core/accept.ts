@@ -56,7 +56,14 @@ function edited({ state }: Draft, addon: Addon): Addon {
 
 function withSource(draft: Draft, addon: Addon, { source, settings }: { source: Source; settings: Settings }): Addon {
   if (hasError(source)) return { ...addon, source: despiteError(draft, addon, source) };
-  return { ...addon, source, settings, next: fitsNext(addon, source) ? addon.next : undefined };
+  const adopted = keepsAdopted(addon, source) ? addon.adopted : undefined;
+  return { ...addon, source, settings, adopted, next: fitsNext(addon, source) ? addon.next : undefined };
+}
+
+/** A take-over that has not begun is compared again with other files, which may no longer have an object in conflict. */
+function keepsAdopted(addon: Addon, { input }: Source): boolean {
+  const hasBegun = addon.attempt?.render === addon.adopted || renderOf(addon, addon.adopted)?.hooksDone.pre !== 0;
+  return hasBegun || addon.source?.input === input;
 }
 
 function hasError({ error }: Source): boolean {

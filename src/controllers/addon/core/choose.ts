@@ -133,7 +133,7 @@ function adopting(situation: Situation, subject: Named): Choice | undefined {
     reason: { kind: "taking-over" } as const,
     hook: hasJob(situation, subject) ? undefined : hook,
   };
-  return inConflict(situation, claim) ?? takeOver ?? activating(situation, claim);
+  return takeOver === undefined ? activating(situation, claim) : (inConflict(situation, claim) ?? takeOver);
 }
 
 function rendering(situation: Situation, { name, addon }: Named): Choice {

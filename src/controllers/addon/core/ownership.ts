@@ -76,7 +76,9 @@ export function placementsOf(situation: Situation, claim: Claim): Placements {
     const before = exists(situation, key) ? item?.member : memberOf(item);
     const isPaused = staysPaused(situation, key, [before, member]);
     const waits = isPaused || hasInvalidOverride(member) || waitsByItself(situation, claim, member);
-    placements.set(key, waits && (isPaused || before?.digest !== member.digest) ? before : member);
+    // The pause alone keeps an object that the state does not know from being written.
+    if (isPaused && before === undefined && exists(situation, key)) placements.set(key, member);
+    else placements.set(key, waits && (isPaused || before?.digest !== member.digest) ? before : member);
   }
   return placements;
 }

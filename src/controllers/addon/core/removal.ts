@@ -183,8 +183,8 @@ function ifChangeIncomplete(situation: Situation, removed: Removed, survey: Surv
 }
 
 /** An automatic rollback must find the objects of the version to which it returns. */
-function ifUnhealthy(situation: Situation, { key, owner }: Removed): Verdict | undefined {
+function ifUnhealthy(_: Situation, { key, owner }: Removed): Verdict | undefined {
   if (owner === undefined || owner.addon.history.at(-1)?.wasHealthy === true) return undefined;
-  const isNeeded = fallbackOf(situation, owner)?.version.manifests.members.has(key) === true;
+  const isNeeded = fallbackOf(owner)?.version.manifests.members.has(key) === true;
   return isNeeded ? { effect: "wait", rule: "upgrade-not-healthy", addon: owner.name } : undefined;
 }

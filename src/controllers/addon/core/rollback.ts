@@ -89,7 +89,7 @@ function isTarget(situation: Situation, entry: Entry): boolean {
 }
 
 /** The entry to which an automatic rollback would return if the active version failed now. */
-export function fallbackOf(_: Situation, subject: Named): Entry | undefined {
+export function fallbackOf(subject: Named): Entry | undefined {
   const { history } = subject.addon;
   const fallback = history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy);
   if (fallback === undefined || !isInstalled(fallback.version) || !isOnProbation(subject)) return undefined;
@@ -111,7 +111,7 @@ function isOnProbation({ addon }: Named): boolean {
 /** If the active version has failed, rejects its content and activates the last healthy one. */
 export function rollBackFailed(draft: Draft, subject: Named): void {
   const { situation, state } = draft;
-  const [active, fallback] = [subject.addon.history.at(-1), fallbackOf(situation, subject)];
+  const [active, fallback] = [subject.addon.history.at(-1), fallbackOf(subject)];
   if (active === undefined || fallback?.until === undefined || isLeftToUser(situation, subject)) return;
   const target = fallback.until - 1;
   if (situation.cluster.healthOf(subject.name, active.revision) !== "failed" || isRefused(situation, fallback, target))

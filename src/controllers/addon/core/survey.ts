@@ -43,7 +43,9 @@ export class Survey {
 
   /** Whether the active version has been applied. Later drift is no part of any change. */
   wasApplied({ name, addon }: Named): boolean {
-    if (addon.history.at(-1)?.wasApplied === true) return true;
+    // A plan's copy calls a version applied before the dry runs have shown whether it will be.
+    const isPlan = this.situation.cluster.willApply !== undefined;
+    if (!isPlan && addon.history.at(-1)?.wasApplied === true) return true;
     const result = this.#applied.get(name) ?? isApplied(this.situation, addon);
     this.#applied.set(name, result);
     return result;

@@ -33,11 +33,11 @@ describe("the requests in the control ConfigMap", () => {
       "hold.json": '{"revision":2}',
       [addonKey("pin", "a/")]: '{"addon":"a/","revision":3}',
       [addonKey("pin", "b/")]: '{"addon":"b/","revision":4,"rejected":["v1:1"]}',
-      "refresh.1.json": '{"addon":"c/","at":5}',
-      [addonKey("retry", "d/")]: '{"addon":"d/","at":6}',
+      "refresh.1.json": '{"addon":"c/","at":"1970-01-01T00:00:05Z"}',
+      [addonKey("retry", "d/")]: '{"addon":"d/"}',
     });
 
-    expect([requests.setPin, [...requests.pins], [...requests.refresh]]).toEqual([2, [["a/", 3]], [["c/", 5]]]);
+    expect([requests.setPin, [...requests.pins], [...requests.refresh]]).toEqual([2, [["a/", 3]], [["c/", 5000]]]);
     expect(requests.invalid.has("b/")).toBe(false);
   });
 

@@ -1,5 +1,6 @@
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
 import { desiredAddons } from "../candidates/labels.ts";
+import { upgradeRules } from "../candidates/rules.ts";
 import { type Addon, EMPTY_STATE, type Files, type State } from "../core/index.ts";
 import { desired, desiredSet, directoryOf, snapshotOf } from "../samples.case.ts";
 import { Bodies } from "../stored/index.ts";
@@ -16,7 +17,11 @@ export function readingOf(files: Readonly<Record<string, string>>, parts: Partia
   const snapshot = snapshotOf(files, parts);
   const addons = desiredAddons(snapshot);
   const objects = addons.input.declared.map(({ manifest }) => desired({ name: manifest.name }, { manifest }));
-  return { source: directoryOf(files, { snapshot, addons }), offered: desiredSet(objects), packages: new Map() };
+  return {
+    source: directoryOf(files, { snapshot, addons, rules: upgradeRules(snapshot, []) }),
+    offered: desiredSet(objects),
+    packages: new Map(),
+  };
 }
 
 /** Manifests that are only in memory. */

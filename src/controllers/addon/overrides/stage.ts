@@ -5,7 +5,7 @@ import { messageOf } from "../../../errors/index.ts";
 import type { OverrideStore } from "../../../history/index.ts";
 import type { ManifestObject, ManifestSnapshot, Problem } from "../../../manifest/index.ts";
 import { addonOf, contentDigest } from "../../../manifest/index.ts";
-import { type Digest, digestOf } from "../../../object/index.ts";
+import { digestOf } from "../../../object/index.ts";
 import { type FoundPackage, isEnvironmentPath, type PackageContent, withPackages } from "../../../source/index.ts";
 import { type HeldOverrides, isEmpty, type Presence, presenceOf, unreadLayers } from "./absence.ts";
 import { type OverriddenAddons, overrideAddons } from "./addons.ts";
@@ -22,7 +22,7 @@ export interface OverrideStagePorts {
   readonly packages: {
     /** The names of the packages that have a stored render, by folder. */
     readonly known: ReadonlyMap<string, string>;
-    readonly views: readonly (PackageContent & { readonly state: string; readonly rendered: Digest | undefined })[];
+    readonly views: readonly (PackageContent & { readonly state: string })[];
     take(files: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void>;
   };
   readonly defaultNamespace: string;
@@ -203,7 +203,7 @@ export class OverrideStage {
       defaultNamespace,
     } = this.#ports;
     const isRendering = views.some(
-      ({ state, rendered }) => rendered === undefined && ["rendering", "progressing"].includes(state),
+      ({ state, objects }) => objects.length === 0 && ["rendering", "progressing"].includes(state),
     );
     const isPartial = this.#ports.isPartial || files.state.kind === "missing" || isRendering;
     const plain = withPackages(files, views);

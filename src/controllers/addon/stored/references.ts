@@ -23,8 +23,7 @@ export function* keysIn(state: State, before?: State): Iterable<string> {
   }
   if (before?.inventory === state.inventory) return;
   for (const [key, item] of state.inventory)
-    if (item.member !== undefined && item.removal === undefined && before?.inventory.get(key) !== item)
-      yield bodyKeyOf(item.member);
+    if (item.member !== undefined && before?.inventory.get(key) !== item) yield bodyKeyOf(item.member);
 }
 
 /** The state without the earlier versions and renders whose manifests were deleted from the cluster. */
@@ -37,5 +36,11 @@ export function withoutLost(state: State, exists: (key: string) => boolean): Sta
       ? addon
       : { ...addon, renders, history };
   };
-  return { ...state, addons: new Map([...state.addons].map(([name, addon]) => [name, trimmed(addon)])) };
+  const inventory = new Map(
+    [...state.inventory].map(([key, item]) => {
+      const isLost = item.removal !== undefined && item.member !== undefined && !areWhole([item.member]);
+      return [key, isLost ? { ...item, member: undefined } : item];
+    }),
+  );
+  return { ...state, inventory, addons: new Map([...state.addons].map(([name, addon]) => [name, trimmed(addon)])) };
 }
