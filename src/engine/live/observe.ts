@@ -183,10 +183,6 @@ function compareWithText(
  * Builds a record without comparing any values. All fields are in one object literal to save memory. With spreads, each of
  * thousands of records would get its own V8 hidden class, which is larger than the record.
  */
-function unsavedOf({ [UNSAVED_ANNOTATION]: stamp }: Readonly<Record<string, string>>): Pick<LiveRecord, "unsaved"> {
-  return stamp === undefined ? {} : { unsaved: detach(stamp) };
-}
-
 function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, context: ObserveContext): LiveRecord {
   const { identity, desired } = context;
   const { metadata } = object;
@@ -220,7 +216,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     hasFailed: hasEnded(object, "Failed"),
     hasSucceeded: hasEnded(object, "Complete"),
     addresses: serviceAddresses(ref, object),
-    ...unsavedOf(annotations),
+    unsaved: annotations[UNSAVED_ANNOTATION],
     hasLastApplied: annotations[LAST_APPLIED_ANNOTATION] !== undefined,
     isTrackingReliable: trackingReliable(object, context.servedVersions),
     keeper: keeperOf(object, identity, classLabels),

@@ -78,7 +78,7 @@ export interface LiveRecord {
   /** The object has kubectl's last-applied annotation. */
   readonly hasLastApplied: boolean;
   /** The value of `keelson.dev/unsaved`. */
-  readonly unsaved?: string;
+  readonly unsaved?: string | undefined;
   /** False if a managedFields entry names an API version that is no longer served, which breaks field tracking. */
   readonly isTrackingReliable: boolean;
   /** Another field manager that uses server-side apply on the object. If there are several, a Keelson set is preferred. */

@@ -255,7 +255,9 @@ async function renderNow({ loop, parts }: OpenLoop, { ports: { client, clock }, 
  */
 async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
   const { engine, packages, health, cycle, names } = parts;
-  const hasHooks = [...cycle.state.addons.keys()].some((name) => cycle.choiceOf(name)?.reason.kind === "hooks");
+  const hasHooks = [...cycle.state.addons.keys()].some((name) =>
+    ["hooks", "taking-over"].includes(cycle.choiceOf(name)?.reason.kind ?? ""),
+  );
   const mayWait = packages.isBusy || hasHooks || health.isUsed;
   if (options.waitMs === undefined && !mayWait) return;
   const onControl: Parameters<typeof watchControl>[1]["onControl"] = (own) =>

@@ -85,7 +85,9 @@ function areFilesAhead(situation: Situation, subject: Named): boolean {
 function isTarget(situation: Situation, entry: Entry): boolean {
   const { wasApplied, wasHealthy, version, revision } = entry;
   const hasFailed = wasHealthy !== true && situation.state.rejected.includes(version.content);
-  return wasApplied === true && isInstalled(version) && !hasFailed && !isRefused(situation, entry, revision);
+  const canBeApplied =
+    version.isDeferred !== true && someMember(version.manifests, (_, member) => !isNeverWritten(member));
+  return wasApplied === true && canBeApplied && !hasFailed && !isRefused(situation, entry, revision);
 }
 
 /** The entry to which an automatic rollback would return if the active version failed now. */
