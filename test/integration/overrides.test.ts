@@ -289,7 +289,7 @@ describeWithControlPlane("overrides", (plane) => {
 
     await first.daemon.stop();
     lagging.lead();
-    await reporting(lagging.daemon, "this node has revision 1");
+    await reporting(lagging.daemon, "this node has missed the files that first has");
     expect(await repaired("ha")).toBe("new");
 
     await lagging.daemon.stop();

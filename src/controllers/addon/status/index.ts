@@ -36,7 +36,6 @@ export { prunePolicyFrom } from "./prune-settings.ts";
 export { lagOf } from "./source-state.ts";
 export { type Stage, stagesOf } from "./stages.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
-export { mistypedAddons } from "./status-addons.ts";
 export { byUrgency } from "./status-files.ts";
 export { type OverridesReport, overridesReport } from "./status-overrides.ts";
 export type * from "./status-reports.ts";

@@ -1,8 +1,6 @@
 import type { EngineStatus } from "../../../engine/index.ts";
 import { isHeld } from "../../../engine/index.ts";
-import { addonOf } from "../../../manifest/index.ts";
 import { compareText } from "../../../object/index.ts";
-import type { OmittedObject } from "../candidates/labels.ts";
 import type { PackageView } from "../candidates/package-view.ts";
 import { type DesiredRow, rowsByAddon } from "../health/addon-rows.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
@@ -109,17 +107,6 @@ function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> 
       add(name, { state: "ready", objects: 0, converged: 0, ready: 0 });
   for (const [name, { stage }] of stages) if (stage === "control-error") parts.get(name)?.push(outOfSync("failed"));
   return parts;
-}
-
-/**
- * The add-ons with an object that was applied earlier, but whose manifest is now skipped because of a mistyped label. The
- * earlier version of that object is still in the cluster.
- */
-export function mistypedAddons({ kept }: EngineStatus, omitted: readonly OmittedObject[] = []): ReadonlySet<string> {
-  const mentioned = kept.filter(({ filter, live }) => filter === "mentioned" && live.hasApplyEntry);
-  const names = new Set(mentioned.map(({ live: { ref } }) => `${ref.kind} ${ref.name}`));
-  const mistyped = omitted.filter(({ manifest: { kind, name }, hint }) => hint && names.has(`${kind} ${name}`));
-  return new Set(mistyped.map(({ manifest }) => addonOf(manifest)));
 }
 
 function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {
