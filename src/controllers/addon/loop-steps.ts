@@ -81,7 +81,7 @@ export class LoopSteps {
   /** Starts the renders and hooks that are due. */
   startTasks(term: Term): readonly Task[] {
     const { cycle, packages } = this.#parts;
-    const tasks = packages.isEmpty || !cycle.isDeclared ? [] : tasksOf(cycle.situation);
+    const tasks = packages.isEmpty || !cycle.isDeclared ? [] : tasksOf(cycle.situation, cycle.scope?.addons);
     if (this.#options.prune.isPartial !== true) packages.run(tasks, term);
     this.#suspend();
     return tasks;

@@ -1,7 +1,7 @@
 import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow, RemovalPolicies } from "../../../engine/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
-import { isEmptied, type State } from "../core/index.ts";
+import { isEmptied, mustAccept, type State } from "../core/index.ts";
 import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf, withFiles } from "./desired.ts";
 import type { SetView } from "./view.ts";
 
@@ -17,7 +17,8 @@ export interface FeedPorts {
 /** Gives the engine the objects of the state. */
 export class EngineFeed {
   readonly #ports: FeedPorts;
-  /** What the engine's input was last built from. */
+  /** What the engine's input was last built from, and what it consisted of. */
+  #sources: readonly unknown[] = [];
   #inputs: readonly unknown[] = [];
   #state: State | undefined;
 
@@ -37,6 +38,9 @@ export class EngineFeed {
   async declare(facts: DesiredFacts, cause: string | undefined): Promise<boolean> {
     const { view, engine, policies, isPartial } = this.#ports;
     const { situation, offered, state } = view;
+    const sources = [state, offered, view.control, isEmptied(situation), mustAccept(situation), ...facts.withheld];
+    if (facts.unsaved.size === 0 && haveSameItems(sources, this.#sources)) return false;
+    this.#sources = [];
     const declared = [...(isPartial ? declaredInPart(view) : declaredOf(view, facts)).values()];
     declared.push(...(isPartial ? [] : this.#withIdentity(namespacesOf(view, declared))));
     const releases = releasesOf(situation);
@@ -61,7 +65,7 @@ export class EngineFeed {
       };
       await engine().declare(input);
     }
-    [this.#inputs, this.#state] = [inputs, state];
+    [this.#inputs, this.#state, this.#sources] = [inputs, state, facts.unsaved.size === 0 ? sources : []];
     return isNew;
   }
 
