@@ -135,7 +135,7 @@ const pages = await buildPages(root, join(root, "dist/ui"));
 process.stdout.write(`dist/ui: ${Math.ceil(pages.bytes / 1024)} KiB packed\n`);
 inputs.push(...pages.inputs);
 writeFileSync(join(root, "dist/third-party.json"), thirdParty(root, inputs));
-if (tooLarge.length > 0 && !process.env.KEELSON_NO_LIMITS) {
+if (tooLarge.length > 0) {
   process.stderr.write(`${tooLarge.join(", ")}: see what came in with --metafile\n`);
   process.exit(1);
 }
