@@ -108,7 +108,7 @@ export interface RenderDetails {
   readonly volumes?: readonly string[] | undefined;
   /** It is a copy of what a failed `helm install` has left, so the next render is an installation. */
   readonly isFailedInstall?: boolean | undefined;
-  /** It installs the package again, so the recorded uid of the Namespace ends when it becomes active. */
+  /** It installs the package again or moves it, so the recorded uid of the Namespace ends when it becomes active. */
   readonly resetsNamespace?: boolean | undefined;
 }
 

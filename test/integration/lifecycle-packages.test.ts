@@ -17,6 +17,7 @@ import {
   reconciled,
   startDaemon,
 } from "./addon-fixture/index.ts";
+import { storedAddon } from "./addon-fixture/stored-addon.ts";
 
 const revisions = { namespace: "keelson-system", limit: 20 };
 /** A file that keeps the directory from becoming empty. */
@@ -35,7 +36,6 @@ const packaged = (name: string, ...objects: KubeObject[]) => ({
   [`${name}/keelson.yaml`]: descriptor(name),
 });
 const valued = (name: string, a: string) => configMap(name, { a });
-const SECRETS = "/api/v1/namespaces/keelson-system/secrets";
 
 describeWithControlPlane("packages of release manifests", (plane) => {
   let admin: Admin;
@@ -50,7 +50,6 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     eventually(`${name} is ${a}`, async () => (await live(configMap(name)))?.data.a === a);
   const managersOf = async (of: KubeObject) =>
     (await live(of))?.metadata.managedFields?.map(({ manager }: { manager: string }) => manager) ?? [];
-  const renders = (set: string) => admin.list(`${SECRETS}?labelSelector=keelson.dev/set=${set},keelson.dev/render`);
 
   it("installs unlabelled objects into its namespace, and uninstalls all but CRDs and that namespace", async () => {
     const placeless = { ...account("life"), metadata: { name: "life" } };
@@ -69,13 +68,13 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     ]);
     expect((await live(placed))?.metadata.labels).toEqual({ [MODE]: "Reconcile", "keelson.dev/package": "life" });
     expect(await managersOf(placed)).toEqual(["keelson-package.life"]);
-    expect(await renders("life")).toHaveLength(1);
+    expect((await storedAddon(plane(), { set: "life" }))?.renders).toHaveLength(1);
 
     daemon.remove("life");
 
     await gone(placed);
     const { held } = await daemon.holding(definition.metadata.name!, /only after confirmation/);
-    await eventually("its render is deleted", async () => (await renders("life")).length === 0);
+    await eventually("it is uninstalled", async () => (await storedAddon(plane(), { set: "life" }))?.isUninstalled);
     await daemon.confirm(held.digest);
     await gone(definition);
     expect((await live(namespace("life-ns")))?.status.phase).toBe("Active");
@@ -125,11 +124,12 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     }
 
     await daemon.stop();
+    daemon.write("bad/keelson.yaml", descriptor("bad", { mdoe: "x" }));
     await admin.patch("/api/v1/namespaces/keelson-system/configmaps/keelson-status-bad", {
       data: { "life-cycle.json": null },
     });
     daemon = await startDaemon(plane(), { set: "bad", directory: daemon.path });
-    await daemon.holding("bad-b", /render/);
+    await daemon.holding("bad-b", /bad/);
     expect((await live(account("bad-b")))?.metadata.uid).toBe(uid);
   });
 
@@ -271,7 +271,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
     for (const [name, text] of Object.entries(write("2"))) daemon.write(name, text);
 
     await has("still-c", "2");
-    await daemon.statusWhere("the new files are read", ({ summary }) => summary.paused === 1);
+    await daemon.statusWhere("the new files are read", ({ addons }) => addons?.[1]?.stage === "paused");
     expect((await live(configMap("still-b")))?.data.a).toBe("1");
     await daemon.resume("web/");
     await has("still-b", "2");

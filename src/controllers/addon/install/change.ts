@@ -57,6 +57,17 @@ export function listedRender(found: IdentifiedPackage): Render {
  * @throws KeelsonError `Refused` if the change needs `keelson adopt`
  */
 export async function renderChange(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
+  const [outcomes, { addon }] = [await outcomesOf(change, programs), change];
+  return outcomes.map(({ render, ...outcome }) => {
+    const isNew = !outcome.isUpgrade || render.namespace !== lastRender(addon)?.details?.namespace;
+    return {
+      ...outcome,
+      render: isNew && addon.namespaceUid !== undefined ? { ...render, resetsNamespace: true } : render,
+    };
+  });
+}
+
+async function outcomesOf(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
   const { found, request, addon, ports, client, signal, isPlan } = change;
   const { stored, ran, isUpgrade } = await pastOf(change);
   const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
@@ -72,8 +83,7 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
   }
   if (ran !== undefined) rejectEmptiedFiles(ran, found);
   if (ran !== undefined) rejectEmptiedGenerators(ran, found);
-  const fresh = await withLiveValues(await renders.first(isUpgrade), { ...change, isUpgrade }, context);
-  const render = !isUpgrade && addon.namespaceUid !== undefined ? { ...fresh, resetsNamespace: true } : fresh;
+  const render = await withLiveValues(await renders.first(isUpgrade), { ...change, isUpgrade }, context);
   const isSame =
     ran !== undefined &&
     isUpgrade &&

@@ -192,6 +192,8 @@ async function resume(context: StepContext, attempt: Attempt): Promise<void> {
   if (addon === undefined || sequence === undefined) return;
   if (isTakeOver(addon, attempt)) {
     await takeRelease(name, sequence.render, { client, signal, manager: managerOf(ports) });
+    // Without a watch, the engine would go by what a plan has read, and take the objects for adopted ones.
+    if (ports.isSinglePass) await ports.engine.sync(signal);
     logEvent(context, "info", "took over its existing objects");
     return save(context, attempt, { ...attempt, status: "succeeded" });
   }

@@ -15,7 +15,10 @@ export interface PackagesPorts {
   readonly view: SetView;
   /** The state that is stored in the cluster. It differs from that of the view during a plan. */
   readonly stored: () => State;
-  readonly engine: Pick<Engine, "object" | "objects" | "desired" | "health" | "statusOfObject" | "isAddonPaused">;
+  readonly engine: Pick<
+    Engine,
+    "object" | "objects" | "desired" | "health" | "statusOfObject" | "isAddonPaused" | "sync"
+  >;
   readonly client: KubeReader;
   readonly clock: Clock;
   readonly log: Logger;

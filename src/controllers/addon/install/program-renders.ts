@@ -152,20 +152,20 @@ export class ProgramRenders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
       const { render, looksUp, mayGenerate, second } = await this.#render(found, isUpgrade, options);
-      const needsTwin = mayGenerate || (options.isPlan && render.chart !== undefined);
+      const all = [...render.objects, ...render.hooks];
+      const needsTwin = options.isPlan ? render.chart !== undefined : mayGenerate && (second !== undefined || !looksUp);
       const twin = needsTwin
         ? (second ?? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render)
         : render;
-      const secrets = [...render.objects, ...render.hooks].filter(({ kind }) => kind === "Secret");
+      const secrets = all.filter(({ kind }) => kind === "Secret");
       // With `lookup`, the chart reuses the live values, so two renders differ only if one of them has no cluster.
       const fresh =
         looksUp && secrets.length > 0
           ? ((await this.#withoutCluster(found, options)) ?? { objects: [], hooks: [] })
           : render;
-      const generated = new Set([
-        ...differing([...render.objects, ...render.hooks], twin),
-        ...differing(secrets, fresh),
-      ]);
+      // The renderer has masked what depends on a looked-up Secret or on chance, so no twin is needed to find that.
+      const masked = looksUp ? all.filter(isMasked).map(identityOf) : [];
+      const generated = new Set([...differing(all, twin), ...differing(secrets, fresh), ...masked]);
       if (!options.isPlan) return { ...render, generated };
       return {
         ...render,

@@ -54,7 +54,12 @@ export function namespaceStep(ports: PackagesPorts, { name, addon }: Named): Ste
   if (stored?.details?.resetsNamespace === true) return step((context) => resetNamespace(context, stored.id));
   if (uid === undefined || uid === addon.namespaceUid || uid === addon.lostNamespace?.uid) return undefined;
   const active = withSetupHooks(ports, addon);
-  if (active === undefined || owesHooks(addon, activeOf(addon), "post") || isFrozen(ports.view.situation, name))
+  if (
+    active === undefined ||
+    addon.history.at(-1)?.wasApplied !== true ||
+    owesHooks(addon, activeOf(addon), "post") ||
+    isFrozen(ports.view.situation, name)
+  )
     return undefined;
   return step(async (context) => {
     const fate =
