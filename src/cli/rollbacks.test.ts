@@ -1,8 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
-import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { RevisionStore } from "../history/index.ts";
+import { describe, expect, it, vi } from "vitest";
 import { type Cluster, cluster, startDaemon } from "./environments.case.ts";
 
 const metadata = (name: string, mode = "Reconcile", annotations = "") =>
@@ -94,7 +92,7 @@ describe("a rollback of plain manifests", () => {
     expect((await run("resume pg.yaml")).out).toContain("no longer pinned");
   });
 
-  it("does not cover a running add-on that its workload moves into", async () => {
+  it("delays a running add-on that its workload moves into, until a resume under either name", async () => {
     const maps = (prefix: string, v: string) =>
       ["a", "b"].map((name) => map(v).replace("name: app", `name: ${prefix}-${name}`)).join("");
     const { root, run, write, data } = await applied(...["1", "2"].map((tag) => deployment(tag) + maps("db", "x")));
@@ -105,10 +103,12 @@ describe("a rollback of plain manifests", () => {
     write({ "web.yaml": deployment("2") + maps("web", "two") });
     await run("apply DIR");
 
+    expect(await data("web-a")).toEqual({ v: "one" });
+    for (const line of ["resume web.yaml", "apply DIR"]) await run(line);
     expect(await data("web-a")).toEqual({ v: "two" });
   });
 
-  it("does not cover a newer add-on that got its workload before it was removed", async () => {
+  it("delays a newer add-on that got its workload before it was removed, until the resume", async () => {
     const maps = (prefix: string, v: string) =>
       ["a", "b", "c"].map((name) => map(v).replace("name: app", `name: ${prefix}-${name}`)).join("");
     const { root, run, write, data } = await applied(deployment("1") + maps("db", "x"));
@@ -121,7 +121,9 @@ describe("a rollback of plain manifests", () => {
     write({ "web.yaml": deployment("2") + maps("web", "two") });
     await run("apply DIR");
 
-    expect([await data("db-a"), await data("web-a")]).toEqual([{ v: "x" }, { v: "two" }]);
+    expect([await data("db-a"), await data("web-a")]).toEqual([{ v: "x" }, { v: "one" }]);
+    for (const line of ["resume db.yaml", "apply DIR"]) await run(line);
+    expect([await data("db-a"), await data("web-a")]).toEqual([undefined, { v: "two" }]);
   });
 
   it("does not choose a version that cannot be applied, because it is EnsureExists", async () => {
@@ -131,7 +133,7 @@ describe("a rollback of plain manifests", () => {
   });
 });
 
-it("a plan shows the rollback that follows the return of a rejected version", { timeout: 60_000 }, async () => {
+it("a plan warns of the return of a rejected version, which changes nothing", { timeout: 60_000 }, async () => {
   const { root, run, write, data } = await withAutomaticRollback();
   const invalid = (v: string): string => map(v).replace("{v:", '{"no key!": a, v:').replace("name: app", "name: bad");
   for (const text of [map("one"), map("one") + invalid("a"), map("two")]) {
@@ -145,14 +147,13 @@ it("a plan shows the rollback that follows the return of a rejected version", { 
   const { out } = await run("plan DIR -o json");
 
   expect(JSON.parse(out)).toMatchObject({
-    warnings: [{ addon: "db.yaml", message: expect.stringMatching(/rolled back before.* pinned to revision \d+$/) }],
-    steps: [{ action: "apply", object: { name: "app" } }],
+    warnings: [{ addon: "db.yaml", message: expect.stringMatching(/rolled back before.* keelson resume db.yaml/) }],
     held: { objects: [] },
   });
   expect(await data("app")).toEqual({ v: "three" });
   write({ ".plan.json": out });
-  expect((await run(`apply --plan ${join(root, ".plan.json")}`)).out).toContain("db.yaml is pinned");
-  expect(await data("app")).toEqual({ v: "two" });
+  await run(`apply --plan ${join(root, ".plan.json")}`);
+  expect(await data("app")).toEqual({ v: "three" });
 });
 
 it("a plan's warning about a rejected version names the add-on by its new name", { timeout: 60_000 }, async () => {
@@ -182,13 +183,6 @@ it.each([
   const old = () => client.raw("GET", "/api/v1/namespaces/default/configmaps/old").then(({ body }) => body, String);
   const before = await old();
   const stopDaemon = await startDaemon(made);
-  // Slow down the read that detects the rename, so that a prune could overtake it.
-  const { members } = RevisionStore.prototype;
-  const spy = vi.spyOn(RevisionStore.prototype, "members").mockImplementation(async function (this: never, ...args) {
-    await setTimeout(500);
-    return members.apply(this, args);
-  });
-  onTestFinished(() => spy.mockRestore());
 
   rmSync(join(root, "db.yaml"));
   write({ "pg.yaml": map("two") + named("kept") + row.added });
@@ -225,14 +219,14 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
     expect([pins, await made.data("web")]).toEqual([undefined, { v: "x" }]);
   });
 
-  it("is rolled back if it gave the most objects to a merged add-on", async () => {
+  it("is not rolled back if it is merged, because its history stays with the old name", async () => {
     const made = await withAutomaticRollback();
     await replaced(made, [], { "agent.yaml": maps("x", "agent"), "db.yaml": maps("x", "db") + map("one") });
 
     const merged = maps("x", "agent", "db") + map("two") + broken;
     const { pins } = await replaced(made, ["agent.yaml", "db.yaml"], { "pg.yaml": merged });
 
-    expect([pins[0].addon, await made.data("app")]).toEqual(["db.yaml", { v: "one" }]);
+    expect([pins, await made.data("app"), await made.data("agent")]).toEqual([undefined, { v: "two" }, { v: "x" }]);
   });
 
   it.each([
@@ -249,13 +243,13 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
     expect([await made.data("web-a3"), await made.data("api-a3")]).toEqual([undefined, undefined]);
   });
 
-  it("is uninstalled if a broken new add-on keeps only one of its objects", async () => {
+  it("is renamed, and so rolled back, if a broken new add-on takes only its objects", async () => {
     const made = await withAutomaticRollback();
     await replaced(made, [], { "db.yaml": maps("x", "a", "b") + map("one") });
 
     const { pins } = await replaced(made, ["db.yaml"], { "kept.yaml": map("x").replace("{v:", '{"no key!":') });
 
-    expect(pins).toBeUndefined();
+    expect([pins[0].addon, await made.data("a")]).toEqual(["kept.yaml", { v: "x" }]);
   });
 
   it("stays paused in each of its parts", async () => {
@@ -272,13 +266,15 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
     expect((await made.run("unpause pg.yaml")).code).toBe(0);
   });
 
-  it("does not pause a running add-on that its workload moves into", async () => {
+  it("delays a running add-on that its workload moves into, until the pause ends", async () => {
     const made = await applied(deployment("1") + maps("x", "db-a", "db-b"));
     await replaced(made, [], { "web.yaml": maps("one", "web") }, "apply DIR");
     await made.run("pause db.yaml");
 
     await replaced(made, ["db.yaml"], { "web.yaml": deployment("1") + maps("two", "web") }, "apply DIR");
 
+    expect(await made.data("web")).toEqual({ v: "one" });
+    for (const line of ["unpause web.yaml", "apply DIR"]) await made.run(line);
     expect(await made.data("web")).toEqual({ v: "two" });
   });
 });

@@ -38,9 +38,9 @@ export type {
   Render,
   RenderDetails,
 } from "./package-record.ts";
+export { renderId } from "./render-id.ts";
 export type { RevisionSource } from "./revision.ts";
 export {
-  compareSets,
   layoutDigest,
   manifestOfBody,
   type Revision,
@@ -49,13 +49,20 @@ export {
   type RevisionNote,
   type RevisionObject,
   type RevisionSummary,
-  type SetDifference,
-  type SetMember,
   setDigest,
 } from "./revision.ts";
 export { diffRevisions, maskOfRevisions, type RevisionChange } from "./revision-diff.ts";
-export { failuresName, IMPORTED_ANNOTATION, overridesName, ownSelector, type PackRef, packedValueOf, renderName, revisionSelector, SECRETS } from "./revision-secrets.ts";
+export {
+  chunkName,
+  failuresName,
+  IMPORTED_ANNOTATION,
+  overridesName,
+  ownSelector,
+  type PackRef,
+  packedValueOf,
+  packSelector,
+  revisionSelector,
+  SECRETS,
+} from "./revision-secrets.ts";
 export { SecretStore } from "./secret-store.ts";
 export { unservedKinds } from "./served.ts";
-export { renderId } from "./render-id.ts";
-export { chunkName, packSelector } from "./revision-secrets.ts";

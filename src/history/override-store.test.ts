@@ -3,10 +3,9 @@ import { clientOfServer, startServer } from "../setup/index.ts";
 import { OverrideStore } from "./override-store.ts";
 
 const { signal } = new AbortController();
-const stored = (text: string, digests: string[]) => ({
+const stored = (text: string) => ({
   files: new Map([["a.yaml", Buffer.from(text)]]),
   mounts: [],
-  digests,
 });
 const PATH = "/api/v1/namespaces/keelson-system/secrets/keelson-overrides";
 
@@ -19,23 +18,15 @@ async function setUp() {
   });
   const open = () => new OverrideStore({ client, set: "", namespace: "keelson-system" });
   const store = open();
-  await store.save(stored("one", ["a"]), signal);
+  await store.save(stored("one"), signal);
   return { client, store, open };
 }
 
-it("keeps the digests when a writer that does not know them applies the Secret", async () => {
-  const { open } = await setUp();
-
-  await open().save(stored("two", []), signal);
-
-  expect(await open().load(signal)).toMatchObject(stored("two", ["a"]));
-});
-
-it("stores the digests again with a lost Secret", async () => {
+it("stores unchanged overrides again if their Secret is lost", async () => {
   const { client, store, open } = await setUp();
   await client.raw("DELETE", PATH);
 
-  await store.save(stored("one", ["a"]), signal, true);
+  await store.save(stored("one"), signal, true);
 
-  expect(await open().load(signal)).toMatchObject(stored("one", ["a"]));
+  expect(await open().load(signal)).toMatchObject(stored("one"));
 });

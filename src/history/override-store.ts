@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { isKeelsonError } from "../errors/index.ts";
 import { type Digest, digestOfJson } from "../object/index.ts";
 import { packText, unpackText } from "./pack.ts";
-import { overridesName, ownLabels, packedValueOf, SECRETS } from "./revision-secrets.ts";
+import { overridesName, ownLabels, packedValueOf } from "./revision-secrets.ts";
 import { SecretStore, type SecretStoreOptions } from "./secret-store.ts";
 
 /** The last good version of an overrides directory. */
@@ -26,16 +26,10 @@ export interface StoredOverrides {
    * or the folder of an environment. A directory that is being filled again must keep the overrides that have yet to arrive.
    */
   readonly emptied?: readonly string[] | undefined;
-  /**
-   * One digest for each version of the overrides, oldest first. Overrides of kind `Addon` are not included. The digests are
-   * needed to match the current files with revisions that earlier Keelson releases stored.
-   */
-  readonly digests: readonly Digest[];
 }
 
 /** Used both as the Secret's type and as the key of the annotation that contains the content digest. */
 const OVERRIDES = "keelson.dev/overrides";
-const DIGESTS = "keelson.dev/override-digests";
 
 const CONTENT = v.pipe(
   v.string(),
@@ -46,8 +40,6 @@ const CONTENT = v.pipe(
     generation: v.optional(v.string()),
     environment: v.optional(v.array(v.string())),
     emptied: v.optional(v.array(v.string())),
-    /** Some Keelson builds stored `StoredOverrides.digests` here. Used only if the `DIGESTS` annotation is missing. */
-    earlier: v.optional(v.array(v.string())),
   }),
 );
 
@@ -57,8 +49,6 @@ export class OverrideStore {
   readonly #secrets: SecretStore;
   /** The digest of the Secret's last known content. */
   #digest: string | undefined;
-  /** The last known value of the `DIGESTS` annotation. */
-  #digests = "";
 
   constructor(options: SecretStoreOptions) {
     this.#options = options;
@@ -72,7 +62,7 @@ export class OverrideStore {
   async load(signal: AbortSignal): Promise<StoredOverrides | undefined> {
     this.#digest = undefined;
     const { overrides, digest } = (await this.read(signal)) ?? {};
-    [this.#digest, this.#digests] = [digest, overrides?.digests.join() ?? ""];
+    this.#digest = digest;
     return overrides;
   }
 
@@ -87,10 +77,9 @@ export class OverrideStore {
         name: secret.metadata.annotations?.[OVERRIDES] ?? "",
         chunks: [packedValueOf(secret)],
       });
-      const { files, earlier = [], ...rest } = v.parse(CONTENT, text);
+      const { files, ...rest } = v.parse(CONTENT, text);
       const decoded = new Map(files.map(([path, bytes]) => [path, Buffer.from(bytes, "latin1")]));
-      const digests = secret.metadata.annotations?.[DIGESTS]?.split(",") ?? earlier;
-      return { overrides: { files: decoded, digests, ...rest }, digest: digestOfJson(text) };
+      return { overrides: { files: decoded, ...rest }, digest: digestOfJson(text) };
     } catch (error) {
       if (isKeelsonError(error, "Unreadable") || v.isValiError(error)) return undefined;
       throw error;
@@ -102,7 +91,7 @@ export class OverrideStore {
    * forces the write. Must not be called concurrently.
    */
   async save(
-    { files, mounts, generation, environment, emptied, digests }: StoredOverrides,
+    { files, mounts, generation, environment, emptied }: StoredOverrides,
     signal: AbortSignal,
     isLost = false,
   ): Promise<void> {
@@ -115,9 +104,6 @@ export class OverrideStore {
       emptied: emptied?.length ? emptied : undefined,
     });
     const digest = digestOfJson(text);
-    if (isLost) this.#digests = "";
-    // Write the digests before the files. In the other order, a crash in between could lose the digest of the old files.
-    const exists = await this.#saveDigests(digests.join(), signal);
     if (digest === this.#digest && !isLost) return;
     this.#digest = undefined;
     const { set, namespace } = this.#options;
@@ -126,26 +112,6 @@ export class OverrideStore {
     const data = { gzip: Buffer.concat(pack.chunks).toString("base64") };
     const body = JSON.stringify({ apiVersion: "v1", kind: "Secret", type: OVERRIDES, metadata, data });
     await this.#secrets.write("apply", { name, body }, signal);
-    if (!exists) await this.#saveDigests(digests.join(), signal);
     this.#digest = digest;
-  }
-
-  /**
-   * Writes the `DIGESTS` annotation. Returns false if the Secret does not exist. Earlier Keelson releases do not know this
-   * annotation. It is written with a separate merge patch, so that their server-side apply of the Secret does not remove it.
-   */
-  async #saveDigests(digests: string, signal: AbortSignal): Promise<boolean> {
-    if (digests === this.#digests) return true;
-    const { client, set, namespace } = this.#options;
-    const body = JSON.stringify({ metadata: { annotations: { [DIGESTS]: digests } } });
-    const options = { fieldManager: this.#secrets.manager, signal };
-    try {
-      await client.patch(SECRETS, { namespace, name: overridesName(set) }, { type: "merge", body }, options);
-    } catch (error) {
-      if (isKeelsonError(error, "NotFound")) return false;
-      throw error;
-    }
-    this.#digests = digests;
-    return true;
   }
 }

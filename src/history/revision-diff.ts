@@ -1,6 +1,6 @@
 import { secretMaskOf, treeOf } from "../manifest/index.ts";
 import { type FieldChange, fieldDiff, type ObjectRef, refKey, type SecretMask } from "../object/index.ts";
-import { compareSets, type Revision, type RevisionObject, type SetMember } from "./revision.ts";
+import type { Revision, RevisionObject } from "./revision.ts";
 
 /** One object that differs between two revisions. */
 export interface RevisionChange {
@@ -20,16 +20,10 @@ export function diffRevisions(
   mask: SecretMask = maskOfRevisions(a, b),
 ): readonly RevisionChange[] {
   const [before, after] = [byKey(a), byKey(b)];
-  const { added, changed, removed } = compareSets(membersOf(before), membersOf(after));
-  const changes = [
-    ...added.map((key) => changeOf("added", undefined, after.get(key))),
-    ...changed.map((key) => changeOf("changed", before.get(key), after.get(key))),
-    ...removed.map((key) => changeOf("removed", before.get(key), undefined)),
-  ];
-  return changes
-    .flat()
-    .map((change) => ({ ...change, fields: mask.changes(change.fields) }))
-    .sort((one, other) => (refKey(one.ref) < refKey(other.ref) ? -1 : 1));
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .sort()
+    .flatMap((key) => changeOf(before.get(key), after.get(key)))
+    .map((change) => ({ ...change, fields: mask.changes(change.fields) }));
 }
 
 /** The mask for the Secrets in these revisions. */
@@ -41,18 +35,12 @@ function byKey({ contents }: Revision): ReadonlyMap<string, RevisionObject> {
   return new Map(contents.map((object) => [refKey(object.ref), object]));
 }
 
-function membersOf(objects: ReadonlyMap<string, RevisionObject>): ReadonlyMap<string, SetMember> {
-  return new Map([...objects].map(([key, { mode, manifest }]) => [key, { mode, digest: manifest.digest }]));
-}
-
-function changeOf(
-  action: RevisionChange["action"],
-  before: RevisionObject | undefined,
-  after: RevisionObject | undefined,
-): readonly RevisionChange[] {
+function changeOf(before: RevisionObject | undefined, after: RevisionObject | undefined): RevisionChange | [] {
   const shown = after ?? before;
-  if (shown === undefined) return [];
+  if (shown === undefined || (before?.mode === after?.mode && before?.manifest.digest === after?.manifest.digest))
+    return [];
+  const action = before === undefined ? "added" : after === undefined ? "removed" : "changed";
   const { file, line } = shown.manifest.origin;
-  const trees = [before, after].map((object) => (object === undefined ? undefined : treeOf(object.manifest)));
-  return [{ action, ref: shown.ref, file, line, fields: fieldDiff(trees[0], trees[1], { ignore: [] }) }];
+  const [was, is] = [before, after].map((object) => object && treeOf(object.manifest));
+  return { action, ref: shown.ref, file, line, fields: fieldDiff(was, is, { ignore: [] }) };
 }

@@ -57,11 +57,6 @@ export function packSelector(set: string, kind: PackKind = "plain"): string {
   return ownSelector(set, PACK_LABELS[kind]);
 }
 
-/** Name of the Secret that points to a package's active render. */
-export function renderName(set: string, name: string): string {
-  return `${prefix("keelson-render", set)}.${name}`;
-}
-
 /** Name of the Secret with the last good overrides. */
 export function overridesName(set: string): string {
   return prefix("keelson-overrides", set);

@@ -21,8 +21,6 @@ export interface RevisionObject {
   readonly ref: ObjectRef;
   readonly mode: RevisionMode;
   readonly manifest: ManifestObject;
-  /** Set when a revision is loaded: see `IndexEntry.isLeaving`. */
-  readonly isLeaving?: true;
 }
 
 /** How many objects were added, changed and removed since the previous revision. */
@@ -32,11 +30,24 @@ export interface RevisionCounts {
   readonly removed: number;
 }
 
+/** The progress that earlier releases recorded. Only imported revisions have these fields. */
+interface FormerProgress {
+  readonly hasLeaving?: true;
+  readonly isUnfinished?: true;
+  readonly continuedEdits?: Readonly<Record<string, number>>;
+  readonly errorDigests?: Readonly<Record<string, string>>;
+  readonly awaited?: Readonly<Record<string, string>>;
+  /** The add-ons of whose version nothing was applied. */
+  readonly unapplied?: readonly string[];
+  /** The add-ons of whose version only objects other than workloads were applied. */
+  readonly stuckWorkloads?: readonly string[];
+}
+
 /** A revision's metadata, which can be read without its objects. */
-export interface RevisionSummary extends RevisionCounts {
+export interface RevisionSummary extends RevisionCounts, FormerProgress {
   /** Consecutive, starting at 1. */
   readonly revision: number;
-  /** The time at which the revision was applied, in RFC 3339 format. */
+  /** The time at which the revision became active, in RFC 3339 format. */
   readonly time: string;
   /** Why it was created: `dns.yaml changed`, `rollback to 7 by alice@cp-1`. */
   readonly cause: string;
@@ -49,10 +60,7 @@ export interface RevisionSummary extends RevisionCounts {
   readonly failed: number;
   /** The add-ons whose source had an error, or whose render or hook had failed. A long list is truncated. */
   readonly failedAddons?: readonly string[];
-  /**
-   * Set if some live objects are missing from this revision. That happens if an error in the source makes their manifests
-   * unreadable, and no earlier revision has a copy of them. Lists the add-ons to which the objects may belong.
-   */
+  /** The add-ons whose objects it lacks, because their versions have expired or an error in the source hid them. */
   readonly incomplete?: readonly string[];
   /** The name of the add-on set; "" for the default set. */
   readonly set: string;
@@ -82,33 +90,10 @@ export interface RevisionSummary extends RevisionCounts {
   readonly otherInputs?: Readonly<Record<string, string>>;
   /** A digest of which object belongs to which add-on. Renaming a folder changes this digest, but not `digest`. */
   readonly layout?: Digest;
-  /** Some objects are marked `isLeaving`. Another revision is stored if one of them is desired again. */
-  readonly hasLeaving?: true;
-  /**
-   * The source change that caused this revision was not fully applied yet: part of it was waiting for a render, a hook or a
-   * dependency.
-   */
-  readonly isUnfinished?: true;
-  /** For each add-on whose edits were less than `--prune-settle` apart: the last revision before those edits. */
-  readonly continuedEdits?: Readonly<Record<string, number>>;
-  /** For each plain add-on whose files had errors: a digest of those errors. */
-  readonly errorDigests?: Readonly<Record<string, string>>;
-  /** For each add-on with objects that wait for a dependency: the digest of its version once they are applied. */
-  readonly awaited?: Readonly<Record<string, string>>;
   /** This revision and the previous revision were both caused by the same source change. */
   readonly continues?: true;
   /** The value of `--revisions` in the process that stored the revision. */
   readonly limit?: number;
-  /**
-   * The add-ons whose new version is not running yet. A pause or an error has blocked either all changes to the add-on, or
-   * all changes to its workloads. Another revision is stored once the new version is applied.
-   */
-  readonly unapplied?: readonly string[];
-  /**
-   * The add-ons that were `unapplied` because of their workloads, and of which only other objects have been applied since.
-   * Those workloads are still rejected or paused.
-   */
-  readonly stuckWorkloads?: readonly string[];
   /** The OCI artifact that the revision came from. A later artifact with the same objects creates no new revision. */
   readonly artifact?: Artifact;
   /**
@@ -159,34 +144,6 @@ export function setDigest(objects: readonly Pick<RevisionObject, "key" | "mode" 
 /** See {@link RevisionSummary.layout}. Pure. */
 export function layoutDigest(addonsByKey: readonly (readonly [key: string, addon: string])[]): Digest {
   return digestOfJson(JSON.stringify(addonsByKey.map((each) => each.join(" ")).sort()));
-}
-
-/** The keys of the objects that were added, changed and removed between two sets of objects. */
-export interface SetDifference {
-  readonly added: readonly string[];
-  readonly changed: readonly string[];
-  readonly removed: readonly string[];
-}
-
-/** The fields that are compared to decide whether an object has changed. */
-export interface SetMember {
-  readonly mode: string;
-  readonly digest: Digest;
-}
-
-/** Compares two sets of objects, matching the objects by key. Pure. */
-export function compareSets(
-  before: ReadonlyMap<string, SetMember>,
-  after: ReadonlyMap<string, SetMember>,
-): SetDifference {
-  const added: string[] = [];
-  const changed: string[] = [];
-  after.forEach(({ mode, digest }, key) => {
-    const was = before.get(key);
-    if (was === undefined) added.push(key);
-    else if (was.mode !== mode || was.digest !== digest) changed.push(key);
-  });
-  return { added, changed, removed: [...before.keys()].filter((key) => !after.has(key)) };
 }
 
 /**

@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
@@ -72,8 +73,7 @@ describeWithControlPlane(
       daemon.start();
       await eventually("the daemon has read the revisions", async () => (await ownSecrets()).length > before, PATIENT);
       await daemon.statusWhere(admin, "the status has the revision", (now) => "revision" in now && now.revision === 3);
-      const list = expect.stringMatching(/^list /);
-      expect((await ownSecrets()).slice(before)).toEqual([list, list]);
+      expect((await ownSecrets()).slice(before).filter((each) => !/^(?:get|list|watch) /.test(each))).toEqual([]);
       expect(await fixture.history()).toHaveLength(3);
     });
 
@@ -93,16 +93,12 @@ describeWithControlPlane(
 
       const selector = `app.kubernetes.io/part-of=keelson,keelson.dev/set=${set}`;
       const { stdout } = await plane().kubectl("-n", "keelson-system", "get", "secrets", "-l", selector, "-o", "json");
-      const items: readonly { type: string; metadata: { name: string } }[] = JSON.parse(stdout).items;
-      const names = items.map(({ metadata }) => metadata.name);
+      const items: readonly { type: string; data: { gzip: string } }[] = JSON.parse(stdout).items;
       expect(new Set(items.map(({ type }) => type))).toEqual(new Set(["keelson.dev/revision"]));
-      // Expect Secrets for all three revisions. Keelson keeps each add-on's last five versions, even if that exceeds the
-      // limit set by `--revisions`.
-      expect(names.filter((name) => name.startsWith("keelson-revision"))).toEqual(
-        [1, 2, 3].map((revision) => `keelson-revision-${set}.${revision}`),
-      );
-      // Expect three `keelson-objects` Secrets: one for the objects of the first revision, and one for each later change.
-      expect(names.filter((name) => name.startsWith("keelson-objects"))).toHaveLength(3);
+      const lines = items.flatMap(({ data }) => gunzipSync(Buffer.from(data.gzip, "base64")).toString().split("\n"));
+      const copiesOf = (name: string) => lines.filter((line) => line.includes(`"name":"${name}"`)).length;
+      // Keelson keeps each add-on's last five versions, even if that exceeds `--revisions`.
+      expect([copiesOf(`${set}-a`), copiesOf(`${set}-b`)]).toEqual([3, 1]);
       expect((await fixture.history()).map(({ revision }) => revision)).toEqual([2, 3]);
     });
 
@@ -174,13 +170,11 @@ describeWithControlPlane(
       expect(await contentOf(`${set}-new`)).toBeUndefined();
       const planned = await fixture.run("plan", "-o", "json");
       expect(JSON.parse(planned.out)).toMatchObject({ steps: [], hold: { revision: 1 } });
-      // The files were edited while the add-ons were pinned. Keelson records those edits in a new revision, but does not
-      // apply them, so that revision changes no object.
-      expect((await fixture.revisions(4))[3]).toMatchObject({ added: 0, changed: 0, removed: 0 });
+      expect(await fixture.history()).toHaveLength(3);
 
       expect(await fixture.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });
       await Promise.all([comesTo(`${set}-a`, "3"), comesTo(`${set}-b`, undefined), comesTo(`${set}-new`, "1")]);
-      expect((await fixture.revisions(5))[4]?.cause).toMatch(/^resume by /);
+      expect((await fixture.revisions(4))[3]?.cause).toMatch(/^resume by /);
       const causes = (await fixture.lines()).map(({ action, cause }) => `${action}: ${cause}`);
       expect(causes.some((cause) => /^apply: rollback to 1 by .*alice@/.test(cause))).toBe(true);
       expect(causes.some((cause) => /^delete: rollback to 1 by /.test(cause))).toBe(true);

@@ -17,8 +17,8 @@ const RUNS = Number(process.env.KEELSON_CRASH_RUNS ?? "8");
 const POST_SECRET = { method: "POST", path: /\/namespaces\/keelson-system\/secrets$/ };
 
 /**
- * A point at which to kill the program while it applies a change and records it, first in the audit journal and then as a
- * revision. `kill` says which API request or which stage of the journal write triggers the kill.
+ * A point at which to kill the program while it stores a change as a revision, applies it, and records it in the audit
+ * journal. `kill` says which API request or which stage of the journal write triggers the kill.
  */
 interface Point {
   readonly name: string;
@@ -41,9 +41,9 @@ const POINTS: readonly Point[] = [
   { name: "the first journal line is due", kill: { kind: "journal", at: "before" } },
   { name: "half of the first journal line is written", kill: { kind: "journal", at: "within" } },
   { name: "the first journal line is written", kill: { kind: "journal", at: "after" } },
-  at("all is applied, and nothing of the revision is stored", POST_SECRET, "before"),
-  at("the revision's objects are stored, but not its index", { ...POST_SECRET, nth: 2 }, "before"),
-  at("the revision is stored, and the response never came", { ...POST_SECRET, nth: 2 }, "after"),
+  at("nothing of the state is stored", POST_SECRET, "before"),
+  at("the manifests are stored, but not the state", { ...POST_SECRET, nth: 2 }, "before"),
+  at("the state's pack is stored, and the response never came", { ...POST_SECRET, nth: 2 }, "after"),
 ];
 
 /**
@@ -95,7 +95,6 @@ describeWithControlPlane(
       expect(revisions).toMatchObject([{ revision: 1, objects: 3, result: "applied" }]);
       const { contents } = JSON.parse((await cli("show", "1", "-o", "json")).out);
       expect(contents.map((each: Content) => each.object.name)).toEqual([`${set}-a`, `${set}-b`, `${set}-c`]);
-      expect(await admin.list(secrets)).toHaveLength(2);
       const check = await cli("audit", "verify");
       // Accept a missing journal (exit code 3). The program may have been killed after it applied all objects, but before it
       // wrote the first journal line. After the restart it then has nothing to apply, so it never creates the journal.

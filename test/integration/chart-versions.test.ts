@@ -103,37 +103,25 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     ]);
   });
 
-  itNightly(
-    "changes nothing on a revert after a rollback, also if an earlier release has deleted the render",
-    async () => {
-      const { apply, keelson, effects } = fixture("reverted");
-      await apply({ values: { v: "1" } });
-      const [{ metadata: first } = { metadata: { name: "" } }] = await admin.list(
-        `${SYSTEM}/secrets?labelSelector=keelson.dev/set=reverted,keelson.dev/render-pack`,
-      );
-      await apply({ values: { v: "2" } });
-      await keelson("rollback", "reverted", "--yes");
-      await apply({ values: { v: "2" } });
-      const before = await effects();
-
-      await admin.delete(`${SYSTEM}/secrets/${first.name}`);
-      await keelson("resume", "reverted");
-      await apply({ values: { v: "1" } });
-
-      expect(await effects()).toEqual({ ...before, value: "1" });
-    },
-  );
-
-  it("upgrades a resumed chart whose active revision has been deleted", async () => {
-    const { apply, keelson, effects } = fixture("unreadable");
+  itNightly("changes nothing on a revert after a rollback", async () => {
+    const { apply, keelson, effects } = fixture("reverted");
     for (const v of "12") await apply({ values: { v } });
-    await keelson("rollback", "unreadable", "--yes");
+    await keelson("rollback", "reverted", "--yes");
     await apply({ values: { v: "2" } });
-    await keelson("resume", "unreadable");
-    for (const { metadata } of await admin.list(
-      `${SYSTEM}/secrets?labelSelector=keelson.dev/set=unreadable,keelson.dev/revision`,
-    ))
-      await admin.delete(`${SYSTEM}/secrets/${metadata.name}`);
+    const before = await effects();
+
+    await keelson("resume", "reverted");
+    await apply({ values: { v: "1" } });
+
+    expect(await effects()).toEqual({ ...before, value: "1" });
+  });
+
+  it("upgrades a resumed chart to files that have changed during its rollback", async () => {
+    const { apply, keelson, effects } = fixture("resumed");
+    for (const v of "12") await apply({ values: { v } });
+    await keelson("rollback", "resumed", "--yes");
+    await apply({ values: { v: "2" } });
+    await keelson("resume", "resumed");
 
     await apply({ values: { v: "3" } });
 
@@ -156,19 +144,22 @@ describeWithControlPlane("the versions of a chart", (plane) => {
     expect(await effects()).toEqual(before);
   });
 
-  itNightly("keeps what runs if an older backup of its stored render is restored", async () => {
+  itNightly("keeps what runs if an older backup of the state is restored", async () => {
     const { apply, effects } = fixture("backup");
     await apply({ values: { v: "1" } });
-    const head = `${SYSTEM}/secrets/keelson-render-backup.backup`;
-    const {
-      metadata: { name, labels },
-      ...backup
-    } = await admin.find(head);
+    const secrets = await admin.list(`${SYSTEM}/secrets?labelSelector=keelson.dev/set=backup`);
+    const backup = [
+      ...secrets.map((each) => [`${SYSTEM}/secrets`, { ...each, kind: "Secret" }] as const),
+      [`${SYSTEM}/configmaps`, await admin.find(`${SYSTEM}/configmaps/keelson-status-backup`)] as const,
+    ];
     await apply({ values: { v: "2" } });
     const before = await effects();
 
-    await admin.delete(head);
-    await admin.create(`${SYSTEM}/secrets`, { ...backup, metadata: { name, labels } });
+    for (const [path, { metadata, ...content }] of backup) {
+      const { name, labels, annotations } = metadata;
+      if (await admin.get(`${path}/${name}`)) await admin.delete(`${path}/${name}`);
+      await admin.create(path, { ...content, apiVersion: "v1", metadata: { name, labels, annotations } });
+    }
     await apply({ values: { v: "2" } });
 
     expect(await effects()).toEqual(before);

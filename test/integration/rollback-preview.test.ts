@@ -112,7 +112,7 @@ describeWithControlPlane("the preview of a rollback", (plane) => {
   it("does not say that the newest revision runs if a pause has kept it from being applied", async () => {
     const { keelson, apply, rollBack } = fixture("unapplied");
     await apply(configMap("unapplied", "1"));
-    await keelson("pause", "app.yaml");
+    await keelson("pause", "configmap/default/unapplied");
     await apply(configMap("unapplied", "2"));
 
     expect((await rollBack("2")).result).toMatch(/applies it;.*\n.*only after the pause/);

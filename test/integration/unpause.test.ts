@@ -19,7 +19,7 @@ describeWithControlPlane("keelson unpause", (plane) => {
     const set = "given-up";
     const daemon = await start(set, { "old.yaml": plain(valued(set, "a")) });
     renameSync(join(daemon.path, "old.yaml"), join(daemon.path, "new.yaml"));
-    await daemon.statusWhere("revision 2", ({ revision }) => revision === 2);
+    await daemon.statusWhere("the new name", ({ addons }) => addons?.map(({ name }) => name).join() === "new.yaml");
     expect(await cluster.keelson(set, "pause", "new")).toMatchObject({ code: 0 });
 
     const refused = await cluster.keelson(set, "unpause", "old");

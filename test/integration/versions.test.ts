@@ -81,7 +81,10 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
       data: { "pause.mine.json": '{"addon":"hand","until":"soon"}' },
     });
     expect((await cluster.keelson("hand", "resume", "hand")).out).toContain("pin.mine.json is removed");
-    await daemon.statusWhere("the invalid pause pauses", ({ summary }) => summary.paused === 1);
+    await daemon.statusWhere("only the pause is invalid", ({ problems }) =>
+      /^(?!.*pin\.mine).*pause\.mine/.test(JSON.stringify(problems)),
+    );
+    expect(await cluster.value("hand")).toBe("good");
     expect((await cluster.keelson("hand", "unpause", "hand")).out).toContain("pause.mine.json is removed");
     await cluster.has("hand", "bad");
   });
@@ -224,11 +227,12 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
 
   it("is stored again, with its pin, if the state is deleted under the daemon; else fsck reports the loss", async () => {
     let daemon = await twoVersions("lost");
-    const render = `${OWN}/secrets/keelson-render-lost.lost`;
+    const status = `${OWN}/configmaps/keelson-status-lost`;
+    const isStored = async () => (await cluster.admin.get(status))?.data?.["life-cycle.json"] !== undefined;
     await daemon.rollback(1, "lost");
     await revision(daemon, 3);
-    await cluster.admin.delete(render);
-    await eventually("the render is stored again", () => cluster.admin.get(render), PATIENT);
+    await cluster.admin.delete(status);
+    await eventually("the state is stored again", isStored, PATIENT);
     const before = (await cluster.admin.find(OWN)).metadata.uid;
 
     await cluster.admin.delete(OWN);
@@ -248,7 +252,7 @@ describeWithControlPlane("the active version of an add-on", (plane) => {
     expect(await repaired("lost")).toBe("good");
     await daemon.stop();
     expect((await cluster.keelson("lost", "fsck", daemon.path)).out).not.toContain("stored render");
-    await cluster.admin.delete(render);
+    await cluster.admin.delete(status);
     expect((await cluster.keelson("lost", "fsck", daemon.path)).out).toContain(
       "the stored render of package lost is missing",
     );

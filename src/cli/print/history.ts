@@ -80,9 +80,7 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
     String(revision),
     formatAge(time, Date.now()),
     version,
-    // `failed` counts the failed objects of all add-ons in the revision. The prefix "set:" tells the reader that the
-    // failures may belong to other add-ons.
-    `${outcome ?? "-"}${failed === 0 ? "" : ` (set: ${failed} failed)`}`,
+    `${outcome ?? "-"}${failed === 0 ? "" : ` (${failed} failed)`}`,
     formatSummary({ added, changed, removed }, []),
     cause,
   ]);

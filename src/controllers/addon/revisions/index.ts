@@ -5,7 +5,7 @@
  * and cause. Nothing here makes a decision or a write.
  */
 
-export { changeOf, describeChange, FIRST_REVISION, ownCause } from "./causes.ts";
+export { changeOf, ownCause } from "./causes.ts";
 export { limitsOf } from "./listed.ts";
 export { type NoteContext, withNotes } from "./notes.ts";
 export { Revisions, whyIncomplete } from "./revisions.ts";

@@ -73,12 +73,6 @@ export interface Rejections {
   readonly rejected: readonly string[];
   /** The rejected input digests that are still blocked, because no user has allowed them with `keelson resume`. */
   readonly barred?: readonly string[];
-  /** For each rejected version, the digest of its objects. */
-  readonly versions?: readonly string[];
-  /** The object digests of rejected versions that became healthy later. `keelson rollback ADDON` does not skip them. */
-  readonly recovered?: readonly string[];
-  /** For the last few rejected versions of add-ons other than charts: a short digest of each object's content. */
-  readonly members?: readonly (readonly string[])[];
 }
 
 /** The kind and target of an entry in the control ConfigMap. Extracted as far as possible, even if it is invalid. */
@@ -125,11 +119,6 @@ export interface Pin extends Authored {
    * the state. In the ConfigMap, such a pin and the fields below are from an earlier release, and only the importer reads them.
    */
   readonly rejected?: readonly string[];
-  /**
-   * The keys of the objects that an add-on's pin covers. The objects stay pinned even if they later move to another file or
-   * add-on. Earlier Keelson releases omit this field.
-   */
-  readonly objects?: readonly string[];
   /** The other names that the add-on had between the revision and a user's rollback. */
   readonly aliases?: readonly string[];
   /**
@@ -151,10 +140,6 @@ export interface Pause extends Authored {
   readonly target: PauseTarget;
   readonly until: number;
   readonly reason: string | undefined;
-  /** The keys of the objects that the folder or file declared when an earlier release paused it. */
-  readonly objects?: readonly string[] | undefined;
-  /** The other add-ons or files at that time. They cannot be the target's new name. */
-  readonly others?: readonly string[] | undefined;
 }
 
 /** Reads the control ConfigMap, without the fence. Pure. */
@@ -296,7 +281,6 @@ const ADDON_PIN = v.object({
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
   unresumed: v.exactOptional(TEXTS),
-  objects: v.exactOptional(TEXTS),
   aliases: v.exactOptional(TEXTS),
 });
 const ALLOWED = v.object({ contents: TEXTS });
@@ -304,9 +288,6 @@ const REJECTIONS = v.object({
   addon: v.string(),
   rejected: TEXTS,
   barred: v.exactOptional(TEXTS),
-  versions: v.exactOptional(TEXTS),
-  recovered: v.exactOptional(TEXTS),
-  members: v.exactOptional(v.array(TEXTS)),
 });
 const REF = v.object({
   group: v.optional(v.string(), ""),
@@ -316,15 +297,9 @@ const REF = v.object({
 });
 const TARGET = v.union([v.object({ object: REF }), v.object({ file: v.string() }), v.object({ addon: v.string() })]);
 const NAMED_TARGET = v.pipe(JSON_TEXT, TARGET);
-const PAUSED = v.object({ objects: v.exactOptional(TEXTS), others: v.exactOptional(TEXTS) });
 const PAUSE = v.pipe(
-  v.intersect([TARGET, v.object({ until: TIME, reason: REMARK }), PAUSED]),
-  v.transform(({ until, reason, objects, others, ...named }) => ({
-    target: targetOf(named),
-    until,
-    reason,
-    ...(objects && { objects, others }),
-  })),
+  v.intersect([TARGET, v.object({ until: TIME, reason: REMARK })]),
+  v.transform(({ until, reason, ...named }) => ({ target: targetOf(named), until, reason })),
 );
 
 /** A pause's target as it is stored and reported. */

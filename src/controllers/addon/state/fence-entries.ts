@@ -6,7 +6,7 @@ import type { OwnConfigMap } from "./own-config-map.ts";
 const PIN_KEY = "pin.upgrade-this-node.json";
 const SUSPENSION_KEY = "suspended.json";
 const REASON = "a later release of Keelson manages this set: upgrade this node";
-const MISSING_REVISION = 999_999_999;
+export const MISSING_REVISION = 999_999_999;
 
 /** `replaces` is the text of a real suspension that the fence has taken the place of. */
 const SUSPENSION = v.pipe(
