@@ -24,7 +24,10 @@ export function verifyRestored(draft: Draft): void {
   }
 }
 
-function isAsStored(situation: Situation, { name }: Named, items: Items): boolean {
+function isAsStored(situation: Situation, { name, addon }: Named, items: Items): boolean {
+  // `EnsureExists` objects match any version, so they cannot show whether the files' upgrade has run.
+  const mode = situation.leader.files?.addons.get(name)?.settings.mode;
+  if (addon.settings.mode === "EnsureExists" && mode === "Reconcile") return false;
   const isUnchanged = ([key, item]: Items[number]): boolean => {
     const member = memberOf(item);
     return member === undefined ? !exists(situation, key) : isInSync(situation, key, member);

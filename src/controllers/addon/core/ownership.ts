@@ -22,8 +22,9 @@ export function keeperOf(situation: Situation, claim: Claim, key: ObjectKey): Na
   if (owner === undefined || keepsWhileFrozen(situation, owner)) return owner;
   if (item?.removal !== undefined) return undefined;
   if (keepsWhilePinned(situation, owner)) return owner;
-  if (takesFromUnpinned(claim) || outranks(claim.version.manifests.members.get(key), item?.member)) return undefined;
-  return takesNothing(claim) || declares(situation, owner, key) ? owner : undefined;
+  if (takesFromUnpinned(claim)) return undefined;
+  const yields = outranks(claim.version.manifests.members.get(key), item?.member);
+  return takesNothing(claim) || (!yields && declares(situation, owner, key)) ? owner : undefined;
 }
 
 function outranks(claimed: Member | undefined, owned: Member | undefined): boolean {
