@@ -13,6 +13,8 @@ import {
   startKeelson,
 } from "./fixture/index.ts";
 
+const LAGS = /this node has missed the files that cp-1 has, so revision \d+ stays active/;
+
 describeWithControlPlane(
   "control-plane nodes that get a release one after the other",
   (plane) => {
@@ -72,7 +74,7 @@ describeWithControlPlane(
       return [first, second];
     }
 
-    it("keep the newest one active on any leader, and apply a lagging directory only when it is complete", async (context) => {
+    it("keep the newest one active on any leader, and apply a lagging directory only when the node ahead has it too", async (context) => {
       const set = fresh("upgrade");
       await lead("cp-1");
       const first = node(context, "cp-1", set, release(set, "old", []));
@@ -85,14 +87,16 @@ describeWithControlPlane(
       await isNoted(set, "cp-1", before);
       await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(LAGS);
 
       // The leader has the older files, but it must recreate a deleted object from the newest release's manifest.
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
       expect(await textOf(`${set}-extra`)).toBe("new");
 
-      for (const [name, text] of Object.entries(release(set, "newer", ["extra", "more"]))) second.write(name, text);
+      // It has missed a release, so the next one waits until the node ahead has it too.
+      for (const [name, text] of Object.entries(release(set, "newer", ["extra", "more"])))
+        for (const each of [second, first]) each.write(name, text);
       await eventually("the next release is applied", async () => (await textOf(`${set}-more`)) === "newer", PATIENT);
       expect(await textOf(`${set}-dns`)).toBe("newer");
       expect(first.log() + second.log()).not.toMatch(/ deleted: /);
@@ -115,11 +119,11 @@ describeWithControlPlane(
       await first.untilLogged(/^INFO: == Revision 2: /);
 
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2/);
+      await second.untilLogged(LAGS);
       await admin.delete(configMapPath(`${set}-dns`));
       expect(await eventually("the object is recreated", () => textOf(`${set}-dns`), PATIENT)).toBe("new");
 
-      second.write("dns/r.yaml", manifests("newer"));
+      for (const each of [second, first]) each.write("dns/r.yaml", manifests("newer"));
       await eventually("the next release is applied", async () => (await textOf(`${set}-dns`)) === "newer", PATIENT);
     });
 
@@ -136,7 +140,7 @@ describeWithControlPlane(
 
       await lead("cp-2");
       const second = node(context, "cp-2", set, release(set, "old", []));
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(LAGS);
 
       expect(second.log()).not.toMatch(/ deleted: /);
     });
@@ -155,7 +159,7 @@ describeWithControlPlane(
       await first.untilLogged(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
       await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has a newer one\)/);
+      await second.untilLogged(LAGS);
 
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
@@ -172,7 +176,7 @@ describeWithControlPlane(
       await first.untilLogged(/== ConfigMap .*-log is not pruned: log.yaml exists but declares nothing/);
 
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has a newer one\)/);
+      await second.untilLogged(LAGS);
 
       expect(await textOf(`${set}-log`)).toBe("new");
     });
@@ -193,7 +197,7 @@ describeWithControlPlane(
 
       await lead("cp-2");
       second.start();
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(LAGS);
 
       await admin.delete(configMapPath(`${set}-dns`));
       await eventually("the object is recreated", async () => (await textOf(`${set}-dns`)) === "new", PATIENT);
@@ -207,7 +211,7 @@ describeWithControlPlane(
       first.write("extra.yaml", file(configMap(`${set}-extra`, "new")));
       await first.untilLogged(/^INFO: == Revision 2: /);
       await lead("cp-2");
-      await second.untilLogged(/the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(LAGS);
 
       const before = await noteOf(set, "cp-1");
       first.write("more.yaml", file(configMap(`${set}-more`, "newer")));
@@ -215,7 +219,7 @@ describeWithControlPlane(
       await second.end();
       second.start();
 
-      await second.untilLogged(/the cluster is at 2 \(cp-1 has a newer one\)/);
+      await second.untilLogged(LAGS);
       expect(await textOf(`${set}-extra`)).toBe("new");
     });
 
@@ -227,7 +231,7 @@ describeWithControlPlane(
       await first.untilLogged(/^INFO: == Revision 2: /);
       await first.converged(admin, 2);
       await lead("cp-2");
-      await second.untilLogged(/this node has revision 1, the cluster is at 2 \(cp-1 has it\)/);
+      await second.untilLogged(LAGS);
 
       first.remove("extra.yaml");
       first.write("dns.yaml", old["dns.yaml"] ?? "");
