@@ -29,7 +29,7 @@ export function whyStuck(view: SetView, name: string): string | undefined {
     case "pinned":
       return pinned("");
     case "pin-expired":
-      return pinned(", which is not stored any more");
+      return pinned(", which is not stored");
     case "pin-refused":
       return pinned(", which would replace a generated value");
     case "rejected":

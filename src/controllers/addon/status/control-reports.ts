@@ -36,7 +36,7 @@ export function automaticPins(situation: Situation): readonly Pin[] {
 export function refusalOf(view: SetView, { revision }: Pin, addon: string): string | undefined {
   const kind = view.choiceOf(addon)?.reason.kind;
   if (kind === undefined) return `revision ${revision} has no add-on ${addon}`;
-  if (kind === "pin-expired") return `revision ${revision} is not stored any more`;
+  if (kind === "pin-expired") return `revision ${revision} is not stored`;
   return kind === "pin-refused"
     ? `it would replace a generated value of ${addon}, such as a password, by one that the live object has never had`
     : undefined;

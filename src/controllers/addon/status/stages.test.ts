@@ -176,7 +176,7 @@ describe("the stage of an add-on", () => {
   it("says how to end a pin whose revision is lost", () => {
     const world = new World().request(pin(1)).deliver("web/", "1");
 
-    const reason = expect.stringMatching(/not stored any more.*keelson resume web\/$/);
+    const reason = expect.stringMatching(/not stored.*keelson resume web\/$/);
     expect(world.stageOf("web/")).toMatchObject({ stage: "control-error", reason });
     expect(pinReports(world.view).pins?.[0]?.refused).toBeDefined();
   });
