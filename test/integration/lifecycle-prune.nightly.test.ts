@@ -151,7 +151,7 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
       },
     );
 
-    it("ignores an older failure, also after a restart, and a failed update in another file", async () => {
+    it("ignores an older failure, also after a restart, and waits for a failed update of the same change", async () => {
       const files = Object.fromEntries(
         ["a", "b", "c"].map((name) => [`${name}.yaml`, addon(configMap(`older-${name}`))]),
       );
@@ -161,13 +161,14 @@ describeWithControlPlane("the precedence rules of prune", (plane) => {
 
       first.write("c.yaml", addon(rejected("older-c")));
       first.remove("a.yaml");
-      await gone(configMap("older-a"));
-      await first.statusWhere("both have failed", ({ summary }) => summary.failed === 2);
+      await first.holding("older-a", /older-c/);
       await first.stop();
       first.remove("b.yaml");
-      await startDaemon(plane(), { set: "older", directory: first.path });
-
+      const second = await startDaemon(plane(), { set: "older", directory: first.path });
       await gone(configMap("older-b"));
+
+      second.write("c.yaml", addon(configMap("older-c")));
+      await gone(configMap("older-a"));
     });
 
     it("deletes the old object on confirmation although its successor is rejected", async () => {

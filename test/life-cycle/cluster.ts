@@ -67,6 +67,7 @@ export class Cluster {
   /** A take-over runs like a hook, but is no Job of the chart. */
   jobs: Map<string, core.HookJob & { readonly isTakeOver?: boolean }> = new Map();
   apis = "old";
+  limits: core.Situation["limits"] = LIMITS;
   /** By add-on, the revision whose Pods crash although they are ready. */
   crashing: Map<string, number> = new Map();
   /** The add-ons that have no version worth returning to. */
@@ -110,7 +111,7 @@ export class Cluster {
       state,
       requests: control,
       merge,
-      limits: LIMITS,
+      limits: this.limits,
       leader: { files, node: this.leader, nodes, isSettled, isComplete: () => isSettled, isRevisionOpen },
       cluster: {
         apis,

@@ -1,7 +1,7 @@
 // Abstract files of add-ons, and the stand-ins for the reader and the merge of overrides.
 //
 // A manifest is a short text: a value, then traits after commas, then a generated value after a "#". The key gives its kind.
-// Unlike the real search, the one for mentions is perfect.
+// Outside scenarios, the search for mentions is perfect.
 import * as core from "../../src/controllers/addon/core/index.ts";
 
 export type Objects = Record<string, string>;
@@ -25,6 +25,8 @@ export interface AddonFiles {
   forNewApi?: string | undefined;
   /** A value that it reads from the cluster. It is an input, but no part of the files. */
   value?: string | undefined;
+  /** Its templates compute the names of its objects, so its text mentions none. */
+  isTemplated?: boolean | undefined;
 }
 
 export type Directory = Record<string, AddonFiles>;
@@ -128,7 +130,7 @@ function readAddon(name: string, files: AddonFiles, overrides: string) {
     plain: isChart ? undefined : manifestsOf(plain, name),
     overrides: (isChart && overrides) || core.NO_OVERRIDES,
     error: unreadable && "it has a typo",
-    mentions: new Set(isChart ? keysOf(files) : unreadable),
+    mentions: new Set(isChart && !files.isTemplated ? keysOf(files) : unreadable),
     protects: new Set(
       (isChart ? readable : Object.entries(plain)).flatMap(([key, text]) => (isProtecting(text) ? key : [])),
     ),

@@ -3,6 +3,7 @@
 import * as core from "../../src/controllers/addon/core/index.ts";
 import type { Cluster, Request } from "./cluster.ts";
 import { type Directory, declared, declaredBy, generated, hasTrait, inputOf, read } from "./files.ts";
+import { AS_IT_RUNS } from "./renderer.ts";
 
 /** A broken promise. */
 export class Violation extends Error {
@@ -36,7 +37,7 @@ export class Judge {
   #sawAccepted = new Set<string>();
   readonly #createdAt = new Map<string, number>();
   readonly #revisionAt = new Map<number, number>();
-  /** The generated values that `refresh` has asked for. */
+  /** The generated values that `refresh` or `adopt` has asked for. */
   readonly #refreshed = new Set<string>();
   /** The hooks of each add-on that must not run again. */
   readonly #succeeded = new Map<string, Set<string>>();
@@ -119,6 +120,7 @@ export class Judge {
       if (!core.isReady(situation, name)) continue;
       const runs = ([key, content]: [string, string]) =>
         key === files.forNewApi ||
+        (files.isChart && hasTrait(content, "crds") && live.has(key)) ||
         (this.#cluster.isReady(key) && (hasTrait(content, "ensure") || declared(live.get(key)!.content) === content));
       check(!files.unreadable && Object.entries(declaredBy(files, apis)).every(runs), "wait-lies", name);
     }
@@ -207,7 +209,8 @@ export class Judge {
 
   #rendered({ addon: name, refresh, purpose }: core.RenderRequest): void {
     const addon = this.#cluster.state.addons.get(name)!;
-    if (purpose !== "files" || refresh === addon.refreshed) return;
+    const isAcceptedUpgrade = core.renderOf(addon, addon.adopted)?.input === AS_IT_RUNS;
+    if (purpose !== "files" || (refresh === addon.refreshed && !isAcceptedUpgrade)) return;
     for (const { digest } of addon.renders.at(-1)!.manifests.members.values())
       this.#refreshed.add(generated(digest) ?? "");
     this.allowHooks(name);

@@ -17,16 +17,14 @@ async function backupOf({ cluster }: World): Promise<Backup> {
 
 /**
  * Stops the daemons and restores keelson-system from `older`, or from a fresh backup. The restored objects have new uids and
- * no managedFields. With `onlyRecords`, restores only the Secrets in which Keelson stores the rendered packages.
+ * no managedFields.
  */
-export async function restoreState(world: World, older?: Backup, onlyRecords = false): Promise<void> {
-  const chosen = (backup: Backup): Backup =>
-    backup.filter(({ object }) => !onlyRecords || object.type === "keelson.dev/render");
+export async function restoreState(world: World, older?: Backup): Promise<void> {
   const up = world.nodes.filter(({ isDown }) => !isDown);
   await Promise.all(up.map((node) => world.stop(node)));
-  const current = chosen(await backupOf(world));
+  const current = await backupOf(world);
   for (const { kind, object } of current) await world.cluster.delete(pathOf(kind, object.metadata.name, SYSTEM));
-  for (const { kind, object } of chosen(older ?? current)) {
+  for (const { kind, object } of older ?? current) {
     const { name, labels, annotations } = object.metadata;
     const restored = { ...object, apiVersion: "v1", kind, metadata: { name, labels, annotations } };
     await world.cluster.create(pathOf(kind, "", SYSTEM), restored);
@@ -54,15 +52,14 @@ export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
   "back-up-or-restore": {
     weight: 3,
     isToggle: true,
-    variants: ["all", "all", "records"],
-    play: async (simulation, _, { how }) => {
+    play: async (simulation) => {
       if (!isPlain(simulation) || simulation.disturbed.isNodeDown) return;
       await simulation.both(async (world) => {
         const older = backups.get(world);
         if (older === undefined) return void backups.set(world, await backupOf(world));
         backups.delete(world);
         simulation.beliefs.forgetHistory();
-        await restoreState(world, older, how === "records");
+        await restoreState(world, older);
       });
     },
   },

@@ -3,7 +3,6 @@
 import { Random } from "../random.ts";
 import type { History, Step } from "./history.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import type { World } from "./world.ts";
 
 const TAKE_OVER = "new-build-takes-over";
 
@@ -46,21 +45,3 @@ async function takeOver({ machine, disturbed: world }: Simulation, _: unknown, {
 export const BASELINE_STEPS: Readonly<Record<string, StepKind>> = {
   [TAKE_OVER]: { law: "Writer", weight: 0, play: takeOver },
 };
-
-/** The commands that the status prints. Others, such as `resume`, would change what the user has asked for. */
-async function answersIn(world: World): Promise<string[]> {
-  const { out } = await world.keelson(["status"]);
-  return [...new Set(out.match(/(?<=keelson )(prune( [^-\s]\S*)?$|adopt helm\/[\w-]+)/gm))];
-}
-
-/** Responds to the questions that only the working tree asks. */
-export async function answerQuestions(simulation: Simulation): Promise<void> {
-  const { calm, disturbed } = simulation;
-  if (calm.program === disturbed.program) return;
-  const [usual, asked] = (await simulation.both(answersIn)) as [string[], string[]];
-  const [pending, held] = [await calm.pendingPrunes(), (await disturbed.status())?.held.objects ?? []];
-  const further = held.filter(({ object }) => !pending.includes(object.name)).map(({ addon }) => `prune ${addon}`);
-  const own = asked.filter((command) => !usual.includes(command) || further.includes(command));
-  for (const command of own) await disturbed.keelson([...command.split(" "), "--yes"]);
-  if (own.length > 0) await simulation.settle();
-}

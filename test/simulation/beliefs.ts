@@ -25,13 +25,6 @@ export class Beliefs {
   /** True while an extra chart cannot be applied. That chart is not under test, and only one of the two runs has it. */
   hasBrokenNeighbour = false;
   /**
-   * True if earlier versions of any add-on may have been deleted. This can happen when the previous Keelson release stores a
-   * revision, because that release keeps only the newest `--revisions` revisions.
-   */
-  mayLackVersions = false;
-  /** The add-ons of which the previous Keelson release has rejected a version. It knew that version only by its objects. */
-  readonly rejectedByPrevious: Set<string> = new Set();
-  /**
    * True if the stored revisions were ever lost while the cluster may have differed from the source, for example during a
    * pause. The version that was running then may be missing from the revisions.
    */

@@ -55,17 +55,6 @@ function trailsOf(effects: readonly Effect[]): Map<string, string[]> {
 }
 
 /**
- * Whether the `disturbed` hooks lack only further runs of an unchanged Job. A rollback to a revision of the previous release
- * may skip those: see docs/guides/upgrading.md.
- */
-function skipsOnlyReruns(calm: readonly string[], disturbed: readonly string[]): boolean {
-  const isJob = (line: string): boolean => line.includes("-job succeeded");
-  const firstRuns = (trail: readonly string[]): string =>
-    trail.filter((line, at) => line !== trail.slice(0, at).findLast(isJob)).join();
-  return disturbed.length < calm.length && firstRuns(calm) === firstRuns(disturbed);
-}
-
-/**
  * If a chart has both a dependency and a render error, the stages `failed` and `waiting` count as equal. A leader that has
  * tried to render the chart reports `failed`. After a failover, the new leader first waits for the dependency. The same goes
  * for the state of an add-on that is in sync apart from a prune, which may wait for that chart, or for a paused one.
@@ -84,11 +73,6 @@ function unrenderedStatus(
   if (failsToRender && (stage === "waiting" || stage === "failed")) return "not rendered";
   const isInSync = stage === "current" && converged === objects && ready === objects;
   const hasPrunes = [...(held?.objects ?? []), ...(held?.waiting ?? [])].length > 0;
-  // A version that the previous release has rejected is rendered before it is refused: see docs/guides/upgrading.md. So only in
-  // the other run does the prune of an object that has moved there wait for a render.
-  const isRefusedLate = (id: string) =>
-    id !== addon.id && source.addons[id]!.release.flaw === "image" && ownedBy(source, id).length > 0;
-  if (isInSync && [...beliefs.rejectedByPrevious].some(isRefusedLate)) return "in sync";
   return isInSync && hasPrunes && ["failed", "progressing"].includes(state) && addons.some(hasRenderError)
     ? "prune waits"
     : undefined;
@@ -141,7 +125,6 @@ function compareRuns(simulation: Simulation, statuses: Statuses): void {
   for (const key of new Set([...calm.keys(), ...disturbed.keys()])) {
     const [first, second] = [calm.get(key) ?? [], disturbed.get(key) ?? []];
     if (first.join() === second.join()) continue;
-    if (simulation.beliefs.mayLackVersions && skipsOnlyReruns(first, second)) continue;
     const from = [...first, ""].findIndex((line, at) => line !== second[at]);
     const rest = (trail: string[]): string => trail.slice(from).join(", ") || "nothing";
     simulation.require(false, "Comparison/effects", `${key}: undisturbed ${rest(first)}; disturbed ${rest(second)}`);
@@ -171,6 +154,12 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
   );
 }
 
+/** Whether the status names another add-on that keeps one of this one's objects, and the command that ends its pin or pause. */
+function awaitsOwner({ beliefs }: Simulation, { id }: Addon, entry: ReturnType<typeof entryOf>): boolean {
+  const [, owner = id] = /^waiting for .*, which ([a-z]+)\S* keeps .*keelson (?:resume|unpause)/.exec(entry?.message ?? "") ?? [];
+  return entry?.stage === "waiting" && owner !== id && beliefs.isHeld(owner);
+}
+
 /**
  * Checks that every valid, unblocked version is applied, and that the status reports it. Comparing the runs with and
  * without disturbances is not enough, because both could be wrong in the same way.
@@ -192,7 +181,7 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
       stampOf(source, addon.id),
       entryOf(status, calm, addon),
     ];
-    if (awaitsAdoption(simulation, addon, entry?.message)) continue;
+    if (awaitsAdoption(simulation, addon, entry?.message) || awaitsOwner(simulation, addon, entry)) continue;
     const said = `the status says ${entry?.state} (${entry?.stage}): ${entry?.message}`;
     simulation.require(running === wanted, "Truth/progress", `${addon.id} runs ${running}, not ${wanted}; ${said}`);
     // The pause of another add-on holds the deletion of an object that has moved from there.

@@ -51,7 +51,7 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   // Find out whether Keelson may have deleted the version to roll back to. For example, the earlier versions of an
   // uninstalled add-on last only as long as the old revisions that contain them.
   const { beliefs, calm } = simulation;
-  const mayBeExpired = beliefs.isPinned(addon.id) || beliefs.mayLackVersions || wasUninstalled(calm, addon);
+  const mayBeExpired = beliefs.isPinned(addon.id) || wasUninstalled(calm, addon);
   if (mayBeExpired || has(addon, "capabilities")) {
     // Skip the rollback if a dry run finds no usable target. The target may have expired, because Keelson keeps only the
     // last five versions. It may also need an API that the cluster no longer serves.
@@ -108,9 +108,6 @@ async function rollbackSet(simulation: Simulation, back: number): Promise<void> 
  * changes in both runs of the simulation.
  */
 async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> {
-  // Skip a chart with a generated password if one run may have lost old versions. `--dry-run` masks passwords, so the two
-  // runs could show the same changes and still roll back to different passwords.
-  if (simulation.beliefs.mayLackVersions && has(addon, "generated")) return;
   const targets = await simulation.both(async (world) => {
     const { code, out } = await world.keelson(["history", world.nameOf(addon), "-o", "json"]);
     const rows: { revision: number; outcome: string }[] = code === 0 ? JSON.parse(out).revisions : [];

@@ -1,5 +1,5 @@
-import { renderName } from "../../src/history/index.ts";
 import { isPlain } from "./backups.ts";
+import { SYSTEM } from "./cluster.ts";
 import { describeEffect } from "./effects.ts";
 import { MISTYPED_NAMESPACE, TASK, taskFiles } from "./files.ts";
 import { fitsFlaw, type Step } from "./history.ts";
@@ -101,15 +101,20 @@ async function revertAfterKill(simulation: Simulation, addon: Addon): Promise<vo
   if (!simulation.runsCleanly(addon)) return;
   // Skip this step on a real control plane. It does not call `onWrite`, which is needed to kill the leader at the right
   // moment.
-  if (beliefs.isHeld(addon.id) || !machine.reportsWrites) return;
+  if (beliefs.isHeld(addon.id) || !machine.reportsWrites || world.program !== machine.program) return;
   // While a node is down, a restarted leader recognizes only a revert to the newest revision's files. Those are older than
   // the current files for as long as another chart renders. Files with a typo are in no revision either.
   const isRendering = (await world.status())?.addons?.some(({ stage }) => stage === "rendering");
   if (world.nodes.some((node) => node.isDown && (isRendering || lacksOnlyTypos(simulation, node)))) return;
   const { leader } = world;
-  const record = `/secrets/${renderName("", world.nameOf(addon))}`;
+  // An update with a render writes two Secrets, for the manifests and for the state. The status ConfigMap then commits it.
+  let secrets = 0;
   world.onWrite = (node, path) => {
-    if (node === leader && path.split("?")[0]!.endsWith(record)) world.kill(leader);
+    if (node !== leader) return;
+    if (path.includes(`/${SYSTEM}/secrets`)) secrets += 1;
+    if (!path.includes("/configmaps/keelson-status")) return;
+    if (secrets > 1) world.kill(leader);
+    secrets = 0;
   };
   await simulation.publish(world, changed(source, addon.id, { release: { ...release, note: DETOUR } }));
   await machine.sleep(7_000);

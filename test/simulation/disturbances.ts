@@ -304,10 +304,8 @@ export const DISTURBANCES: Readonly<Record<string, StepKind>> = {
     variants: VALUE_PLACES,
     fits: (addon) => isPackage(addon) && addon.kind === "chart",
     play: async (simulation, addon, { how }) => {
-      // Encryption changes the objects of a version that the previous release has rejected: see docs/guides/upgrading.md.
+      // Encryption leaves a paused chart out of sync, which delays the add-ons that depend on it: see docs/reference/laws.md.
       const isMasking = [how, simulation.disturbed.layoutOf(addon).values].includes("encrypted");
-      if (isMasking && simulation.beliefs.rejectedByPrevious.has(addon.id)) return;
-      // It also leaves a paused chart out of sync, which delays the add-ons that depend on it: see docs/reference/laws.md.
       const isAwaited = simulation.addons.some(({ after }) => after === addon.id);
       if (isMasking && isAwaited && simulation.beliefs.paused.has(addon.id)) return;
       await relayout(simulation, addon, () => ({ values: how as Layout["values"] }));

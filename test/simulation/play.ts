@@ -1,6 +1,6 @@
 import { haveSameItems } from "../../src/object/index.ts";
 import { BACKUP_STEPS } from "./backups.ts";
-import { answerQuestions, BASELINE_STEPS, useBaseline } from "./baseline.ts";
+import { BASELINE_STEPS, useBaseline } from "./baseline.ts";
 import { BLOCKED_RETURNS } from "./blocked-returns.ts";
 import { checkEffects, checkOutcome, observe } from "./checks.ts";
 import { COMMAND_STEPS } from "./command-steps.ts";
@@ -19,6 +19,7 @@ import { NEW_LEADER_STEPS } from "./new-leaders.ts";
 import { PARTIAL_ERROR_STEPS } from "./partial-errors.ts";
 import { PROTECTION_STEPS } from "./protections.ts";
 import { QUICK_COMMAND_STEPS } from "./quick-commands.ts";
+import { answerQuestions } from "./questions.ts";
 import { RACE_STEPS } from "./races.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
@@ -28,7 +29,7 @@ import { SINGLE_EDIT_STEPS } from "./single-edits.ts";
 import { SLOW_COPY_STEPS } from "./slow-copies.ts";
 import { SOURCE_STEPS } from "./source-steps.ts";
 import { STALLED_STEPS } from "./stalled-upgrades.ts";
-import { UPGRADE_STEPS } from "./upgrades.ts";
+import { beginOnPrevious, UPGRADE_STEPS } from "./upgrades.ts";
 
 export const STEPS: Readonly<Record<string, StepKind>> = {
   ...SOURCE_STEPS,
@@ -91,6 +92,7 @@ export function play(options: SimulationOptions): Promise<Failure | undefined> {
     let steps = 0;
     try {
       useBaseline(simulation, history);
+      await beginOnPrevious(simulation, history);
       await runStep(simulation, () => install(simulation));
       for (const step of history.steps) {
         log(`\n=== ${++steps}: ${JSON.stringify(step)}`);

@@ -178,4 +178,31 @@ export const CHANGE_SCENARIOS: Record<string, Scenario> = {
     stage.world.release({ ...rest, [stage.extra]: { ...plain({ [stage.keys.cm]: "1" }), unreadable: [] } });
     stage.settle();
   },
+
+  "a package without its descriptor changes no object": (stage) => {
+    const { cm } = stage.keys;
+    stage.install(chart({ [cm]: "1" }));
+    stage.install({ ...plain({ [cm]: "2" }), unreadable: [] });
+    stage.expect(stage.contentOf(cm) === "1", "it runs as plain files");
+  },
+
+  "a version with an error ends no protection": (stage) => {
+    const { cm, spare } = stage.keys;
+    stage.install(plain({ [cm]: "1", [spare]: "1" }));
+    stage.control.pausedAddons.add(stage.extra);
+    stage.install(plain({ [cm]: "1,keep", [spare]: "1" }));
+    stage.install({ ...plain({ [cm]: "1", [spare]: "2" }), unreadable: [cm] });
+    stage.world.unpause();
+    stage.settle();
+    stage.add({});
+    stage.expect(stage.contentOf(cm), "it was deleted");
+  },
+
+  "a render ends the protection of an object with a computed name": (stage) => {
+    const { cm, spare } = stage.keys;
+    stage.install(chart({ [cm]: "1,keep", [spare]: "1" }));
+    stage.install(chart({ [cm]: "1", [spare]: "1" }, { isTemplated: true }));
+    stage.install(chart({ [spare]: "1" }));
+    stage.expect(!stage.contentOf(cm), "it stays");
+  },
 };

@@ -260,4 +260,23 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
     stage.add({});
     stage.world.deleteByHand(deploy);
   },
+
+  "an installation that finds its objects unchanged runs no hook": (stage) => {
+    const objects = { [stage.keys.pvc]: "1" };
+    stage.install(plain(objects));
+    stage.expect(stage.hooksOf(() => stage.add({ [stage.other]: chart(objects) })) === "", "it ran hooks");
+  },
+
+  "a take-over that has begun outlasts an edit": (stage) => {
+    const { deploy } = stage.keys;
+    const { cluster, world } = stage;
+    cluster.live.set(deploy, { content: "1", uid: deploy, isOrphaned: true });
+    world.release({ ...stage.base, [stage.extra]: chart({ [deploy]: "1" }) });
+    stage.runUntil(() => cluster.jobs.has(stage.extra));
+    stage.control.pausedAddons.add(stage.extra);
+    stage.settle();
+    stage.install(chart({ [deploy]: "2" }));
+    world.unpause();
+    stage.expect(stage.hooksOf(() => stage.settle()) === "pre,post", "the edit is no upgrade");
+  },
 };

@@ -343,4 +343,25 @@ export const ROLLBACK_SCENARIOS: Record<string, Scenario> = {
     stage.pin(stage.extra, first);
     stage.expect(stage.contentOf(cm) === "1", "it has expired");
   },
+
+  "a rollback is not rolled back": (stage) => {
+    const files = (value: string) => plain({ [stage.keys.deploy]: value });
+    const first = stage.install(files("1"));
+    stage.install(files("2"));
+    stage.pin(stage.extra, first);
+    stage.install(files("1"));
+    stage.resume(stage.extra);
+    stage.world.crash(stage.extra);
+    stage.settle();
+    stage.expect(stage.contentOf(stage.keys.deploy) === "1", "the undone version runs again");
+  },
+
+  "a rollback keeps an object that existed before the set had it": (stage) => {
+    const { cm, spare } = stage.keys;
+    const first = stage.install(plain({ [cm]: "1" }));
+    stage.cluster.live.set(spare, { content: "1", uid: spare, isOrphaned: true });
+    stage.install(plain({ [cm]: "1", [spare]: "2" }));
+    stage.pin(stage.extra, first);
+    stage.expect(stage.contentOf(spare), "it was deleted");
+  },
 };

@@ -119,4 +119,22 @@ export const SOURCE_SCENARIOS: Record<string, Scenario> = {
     stage.expect(stage.contentOf(cm) === "2" && stage.contentOf(crd) === "2", stage.snapshot([cm, crd]));
     stage.expect(core.isReady(stage.cluster.situation(), stage.extra), "the chart does not finish");
   },
+
+  "an automatic rollback does not compete for a CRD from crds/": (stage) => {
+    const { crd, deploy } = stage.keys;
+    stage.install(plain({ [crd]: "1", [deploy]: "1" }));
+    stage.install(plain({ [deploy]: "sick" }));
+    stage.timeOut();
+    stage.add({ ...stage.world.newest, [stage.other]: chart({ [crd]: "2,crds" }) });
+    stage.expect(stage.contentOf(crd) === "2,crds", stage.snapshot([crd]));
+  },
+
+  "files without a readable object count as an empty source": (stage) => {
+    const { cm, spare } = stage.keys;
+    stage.install(plain({ [cm]: "1", [spare]: "1" }));
+    stage.world.release({ [stage.extra]: { ...plain({ [cm]: "1" }), unreadable: [cm] } });
+    stage.settle();
+    stage.install(plain({ [spare]: "1" }));
+    stage.expect(stage.contentOf(cm), "it was deleted");
+  },
 };

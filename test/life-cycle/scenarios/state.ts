@@ -1,6 +1,6 @@
 // The state is lost, restored or unwritable, and must not grow.
 import * as core from "../../../src/controllers/addon/core/index.ts";
-import { LIMITS, NODES } from "../cluster.ts";
+import { CALM, LIMITS, NODES } from "../cluster.ts";
 import { chart, plain, type Scenario } from "./stage.ts";
 
 export const STATE_SCENARIOS: Record<string, Scenario> = {
@@ -177,5 +177,50 @@ export const STATE_SCENARIOS: Record<string, Scenario> = {
     world.release(before);
     world.settle();
     stage.expect(stage.contentOf(cm) === "1", "the edit stays");
+  },
+
+  "a backup of an EnsureExists package does not repeat its upgrade": (stage) => {
+    const files = (value: string, mode?: "EnsureExists") => chart({ [stage.keys.secret]: value }, { mode });
+    stage.install(files("1", "EnsureExists"));
+    const backup = stage.cluster.state;
+    stage.install(files("2"));
+    stage.world.lose(core.asRestored(backup));
+    const effects = stage.effectsOf(() => stage.settle());
+    stage.expect(effects.length === 0, effects.join());
+  },
+
+  "a node lags even if the state is lost just after an accept": (stage) => {
+    const { cluster, world } = stage;
+    const [ahead, { generation }] = [cluster.leader, cluster.state];
+    world.release({ ...stage.base, [stage.extra]: plain({ [stage.keys.cm]: "1" }) }, [ahead]);
+    // The leader makes no report that it can avoid.
+    const next = () => cluster.enabled(CALM).at(-1)!;
+    while (cluster.state.generation === generation) world.send(next());
+    cluster.down.add(ahead);
+    world.lose(core.EMPTY_STATE);
+    world.elect();
+    world.settle();
+    stage.expect(cluster.state.digest === undefined, "older files were accepted");
+    cluster.down.clear();
+  },
+
+  "a late render lets no target of a rollback expire": (stage) => {
+    const { cluster, world } = stage;
+    const files = (value: string) => chart({ [stage.keys.deploy]: value });
+    const isAutomatic = world.random.chance(0.5);
+    const first = stage.install(files("1"));
+    stage.install(files(isAutomatic ? "sick" : "2"));
+    stage.timeOut();
+    const target = cluster.state.addons.get(stage.extra)!.history.at(-1)!.restores ?? first;
+    const due = () => cluster.enabled(CALM).find(({ kind }) => kind === "render");
+    world.release({ ...stage.base, [stage.extra]: files("3") });
+    stage.runUntil(due);
+    const render = due()!;
+    if (!isAutomatic) world.pin(stage.extra, first);
+    cluster.limits = { revisions: 0, versions: 0 };
+    world.send(render);
+    cluster.limits = LIMITS;
+    stage.expect(core.entryAt(cluster.state.addons.get(stage.extra)!, target), "it has expired");
+    cluster.control.pins.clear();
   },
 };

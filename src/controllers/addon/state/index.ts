@@ -56,8 +56,6 @@ export {
 export { askForAnswer, type LivenessPorts, watchStatusText } from "./liveness.ts";
 export { olderNodes } from "./node-releases.ts";
 export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, readOwn } from "./own-config-map.ts";
-export { packageFoldersOf } from "./package-folders.ts";
 export { decodeState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 export { SetClaim } from "./set-claim.ts";
 export { requestSync, type SyncResult } from "./sync.ts";
-export { addedSince, type Unrecorded, unrecordedOf, unrecordedSince } from "./unrecorded.ts";
