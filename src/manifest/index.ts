@@ -23,11 +23,9 @@ export {
   addonOf,
   addonOfFile,
   inPackage,
-  inPlaceOf,
   isProtecting,
   namespaceOf,
   protectionsOf,
-  refOfManifest,
   treeOf,
   withPackage,
 } from "./package-object.ts";

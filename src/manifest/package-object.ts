@@ -1,14 +1,5 @@
-import type { KubeObject, ObjectRef } from "../object/index.ts";
-import {
-  detach,
-  digestOf,
-  groupVersionKindOf,
-  MODE_LABEL,
-  PACKAGE_LABEL,
-  parseJson,
-  protectionKeys,
-  stringifyJson,
-} from "../object/index.ts";
+import type { KubeObject } from "../object/index.ts";
+import { detach, digestOf, MODE_LABEL, PACKAGE_LABEL, parseJson, protectionKeys } from "../object/index.ts";
 import type { ManifestObject, PackageRef } from "./snapshot.ts";
 
 /**
@@ -26,20 +17,6 @@ export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObj
  */
 export function withPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
   return { ...manifest, package: of, labels: { [MODE_LABEL]: of.mode, ...manifest.labels, [PACKAGE_LABEL]: of.name } };
-}
-
-/** Returns an object as if it were declared in place of `plain`, which is the same object's manifest outside a package. */
-export function inPlaceOf(plain: ManifestObject, { package: former, ...manifest }: ManifestObject): ManifestObject {
-  const { origin, namespace } = plain;
-  if (former === undefined) return { ...manifest, origin };
-  const { [PACKAGE_LABEL]: _, ...labels } = manifest.labels;
-  const converted = (text: string): KubeObject => {
-    const tree = parseJson(text) as KubeObject;
-    return { ...tree, metadata: { ...tree.metadata, labels, ...(namespace !== undefined && { namespace }) } };
-  };
-  const tree = converted(manifest.body);
-  const initial = manifest.initial === undefined ? {} : { initial: stringifyJson(converted(manifest.initial)) };
-  return { ...manifest, ...initial, origin, namespace, labels, body: stringifyJson(tree), digest: digestOf(tree) };
 }
 
 /** Parses an object's body, and adds the labels of its package. */
@@ -68,12 +45,6 @@ export function addonOfFile(file: string): string {
   const slash = file.indexOf("/");
   // Return the whole path if it has no folder, or if it is absolute. Override files have absolute paths.
   return slash <= 0 ? file : file.slice(0, slash + 1);
-}
-
-/** A reference to a manifest's object, in the namespace that {@link namespaceOf} gives. */
-export function refOfManifest(manifest: ManifestObject): ObjectRef {
-  const { group, kind } = groupVersionKindOf(manifest);
-  return { group, kind, namespace: namespaceOf(manifest) ?? "", name: manifest.name };
 }
 
 /** Cached, because each saved state asks about every object of a pinned add-on. */

@@ -57,7 +57,6 @@ export { sriovNamespace } from "./sriov/installation.ts";
 export { type Migration, sriovMigrate } from "./sriov/migrate.ts";
 export { type SriovObjectChange, type SriovPlan, sriovConfirm, sriovPlan } from "./sriov/plan.ts";
 export { sriovStatus } from "./sriov/status.ts";
-export { revisionOfAddon } from "./status/addon-name.ts";
 export { addonOfItem, latestNotes, statusOfAddon } from "./status/addon-status.ts";
 export { delivery } from "./status/delivery.ts";
 export { explain } from "./status/explain.ts";

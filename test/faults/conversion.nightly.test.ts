@@ -1,4 +1,4 @@
-// Converts what the last two releases, built from the Git history, have stored, and takes the manual's way back.
+// Converts what the last two releases, built from the Git history, have stored, and downgrades as the manual says.
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, type TestContext } from "vitest";

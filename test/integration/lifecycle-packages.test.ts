@@ -221,7 +221,7 @@ describeWithControlPlane("packages of release manifests", (plane) => {
       await eventually("it is orphaned", async () => (await admin.find(pathOf(each))).metadata.labels === undefined);
       expect(await managersOf(each)).not.toContain("keelson-package.adopt");
     }
-    await eventually("its render is deleted", async () => (await renders("adopt")).length === 0);
+    await eventually("it is uninstalled", async () => (await storedAddon(plane(), { set: "adopt" }))?.isUninstalled);
   });
 
   it("rolls one add-on back, but not its CRDs, while the others follow the directory", async () => {

@@ -44,7 +44,7 @@ describeWithControlPlane("rollbacks with Pods", (plane) => {
   const runs = (name: string, tags: string) =>
     eventually(`${name} runs ${tags}`, async () => (await pods.tags(name)) === tags, PATIENT);
   const upgrade = async (daemon: Daemon, ...objects: KubeObject[]) => {
-    const healthy = async () => new Map((await stateOf(daemon))?.healthy).get(A)?.version;
+    const healthy = () => daemon.healthyRevision(A);
     await daemon.knowsHealthy(A);
     const before = await healthy();
     daemon.write(A, plain(...objects));

@@ -5,16 +5,7 @@ import { awaitsAdoption, wasUninstalled } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";
-import {
-  type Addon,
-  hasDeclaredValues,
-  isDeclared,
-  isPackage,
-  MOVABLES,
-  ownedBy,
-  releaseOf,
-  stampOf,
-} from "./source.ts";
+import { type Addon, hasDeclaredValues, isDeclared, isPackage, MOVABLES, releaseOf, stampOf } from "./source.ts";
 import { changesEnsured, requireOneVersion, skipsInstallation } from "./trait-checks.ts";
 import type { World } from "./world.ts";
 
@@ -156,7 +147,8 @@ function isFree(simulation: Simulation, addon: Addon): boolean {
 
 /** Whether the status names another add-on that keeps one of this one's objects, and the command that ends its pin or pause. */
 function awaitsOwner({ beliefs }: Simulation, { id }: Addon, entry: ReturnType<typeof entryOf>): boolean {
-  const [, owner = id] = /^waiting for .*, which ([a-z]+)\S* keeps .*keelson (?:resume|unpause)/.exec(entry?.message ?? "") ?? [];
+  const [, owner = id] =
+    /^waiting for .*, which ([a-z]+)\S* keeps .*keelson (?:resume|unpause)/.exec(entry?.message ?? "") ?? [];
   return entry?.stage === "waiting" && owner !== id && beliefs.isHeld(owner);
 }
 

@@ -28,7 +28,6 @@ export {
   activeOf,
   choose,
   type Entry,
-  entryAt,
   isChanging,
   isInstalled,
   isMentioned,

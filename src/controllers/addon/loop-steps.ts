@@ -177,7 +177,7 @@ export class LoopSteps {
     const { cycle, feed, packages, engine, pipeline } = this.#parts;
     const before = feed.state;
     this.#isWritingUnsaved = unsaved.size > 0;
-    // A suspension that the new state begins must be in force before its objects are.
+    // A suspension that the new state begins must be active before its objects are.
     this.#suspend(true);
     const isNew = await feed.declare({ unsaved, withheld: packages.withheld }, this.#cause);
     this.#suspend();

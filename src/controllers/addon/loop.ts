@@ -17,7 +17,7 @@ import { SYSTEM_NAMESPACE } from "./state/identity.ts";
 import type { OwnConfigMap } from "./state/own-config-map.ts";
 import { decodeState, STATUS_KEY, savedStateOf } from "./state/saved-state.ts";
 import { ChangeMemory } from "./status/change-memory.ts";
-import { activeArtifact, newestRevision } from "./status/source-state.ts";
+import { activeArtifact, lagOf, newestRevision } from "./status/source-state.ts";
 import type { StatusInput } from "./status/status.ts";
 import type { LeaderReport, StatusReport } from "./status/status-reports.ts";
 import { StatusWriter } from "./status/status-writer.ts";
@@ -344,6 +344,9 @@ export class AddonLoop {
     await this.#storeSettings(term);
     const againMs = await this.#steps.run(term);
     changeLog.clear("step");
+    const lag = lagOf(this.parts.cycle);
+    if (lag === undefined) changeLog.clear("lag");
+    else changeLog.report({ key: "lag", level: "warn", message: "{lag}", fields: { lag } });
     if (keeper.readError === undefined) changeLog.clear("state");
     else changeLog.report({ key: "state", level: "error", message: "{error}", fields: { error: keeper.readError } });
     return Math.min(againMs, keeper.isLoaded ? Infinity : STORE_RETRY_MS);

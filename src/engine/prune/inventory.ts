@@ -63,7 +63,7 @@ const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
 /**
- * Tracks the objects that have left the desired set: when they did, and what a user was told about them. For a set without a
+ * Tracks the objects that have left the desired set: when they did, and what was reported about them. For a set without a
  * `RemovalSource`, it also tracks the errors that may hide them.
  */
 export class Inventory {

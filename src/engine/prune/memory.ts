@@ -17,7 +17,7 @@ export interface Knowledge {
   readonly isUnavailable: (key: string) => boolean;
 }
 
-/** Keeps what users were told about removed objects, and what they have confirmed. */
+/** Keeps what was reported about removed objects, and what users have confirmed. */
 export class PruneMemory {
   readonly confirmations: Confirmations;
   readonly #situation: Situation;

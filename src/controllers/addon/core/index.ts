@@ -18,7 +18,7 @@ export { claimOf, hasAcceptedFiles, isEmptied, mustAccept, nodesAhead, reportOf 
 export { manifestsOf } from "./manifests.ts";
 export { confirmationOf, type Verdict, verdictsOn } from "./removal.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
-export { fallbackOf, isRefused, rollbackTarget } from "./rollback.ts";
+export { isRefused, rollbackTarget } from "./rollback.ts";
 export type { ClusterView, Files, HookJob, Leader, Named, NodeEntry, Requests, Situation } from "./situation.ts";
 export { isFrozen, named, pinOf } from "./situation.ts";
 export {

@@ -87,6 +87,7 @@ function membersOf(wanted: Wanted, name: string, addon: Addon): readonly Member[
   const versions = [
     activeOf(addon),
     history.findLast(({ version }) => isInstalled(version))?.version,
+    history.findLast(({ wasApplied }) => wasApplied)?.version,
     // A broken network must not need a read before it is rolled back.
     history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy)?.version,
     pin === undefined ? undefined : entryAt(addon, pin)?.version,

@@ -7,7 +7,6 @@
  * Within `controllers/addon`, it may import only `core`, `state`, `stored`, `candidates` and `cycle`.
  */
 
-export { rowsByAddon } from "./addon-rows.ts";
 export { failureText } from "./failure-text.ts";
 export { readIgnoredNodes } from "./pod-reader.ts";
 export { readPodMask } from "./pod-secrets.ts";

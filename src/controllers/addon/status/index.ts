@@ -34,7 +34,8 @@ export {
 } from "./held-explanation.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
 export { lagOf } from "./source-state.ts";
-export { type Stage, stagesOf } from "./stages.ts";
+export type { Stage } from "./stage-names.ts";
+export { stagesOf } from "./stages.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
 export { byUrgency } from "./status-files.ts";
 export { type OverridesReport, overridesReport } from "./status-overrides.ts";

@@ -18,22 +18,7 @@ import { resumeCommand, userPinOf, whyStuck } from "../cycle/why.ts";
 import { describeRollback, isAbout } from "../state/control.ts";
 import { automaticPinOf, refusalOf } from "./control-reports.ts";
 import { lagOf } from "./source-state.ts";
-
-/** Why a version is active, as the single word that the status shows. */
-export type Stage =
-  | "control-error"
-  | "pinned"
-  | "lagging"
-  | "failed"
-  | "rolled-back"
-  | "taking-over"
-  | "waiting"
-  | "paused"
-  | "rendering"
-  | "hooks"
-  | "orphaning"
-  | "unmanaged"
-  | "current";
+import type { Stage } from "./stage-names.ts";
 
 /** Where an add-on is, and why. */
 export interface AddonStage {
@@ -156,9 +141,10 @@ function underWay({ failure }: Subject, stage: Stage, reason: string | undefined
   return failure === undefined ? { stage, reason, isUnderWay: true } : failed(failure);
 }
 
-function current({ situation, addon, choice, failure }: Subject): AddonStage {
+function current({ situation, addon, choice, failure, progress }: Subject): AddonStage {
   if (failure !== undefined) return failed(failure);
-  return choice.activation === undefined && isApplied(situation, addon) ? CURRENT : { ...CURRENT, isBehind: true };
+  if (choice.activation === undefined && isApplied(situation, addon)) return CURRENT;
+  return { ...CURRENT, reason: progress, isBehind: true };
 }
 
 function invalidRequest({ view: { control }, name }: Subject): AddonStage {

@@ -7,7 +7,7 @@ import type { UpgradeReport } from "../health/upgrade-facts.ts";
 import type { Addon } from "../state/addon.ts";
 import type { HeldReport } from "./held-reports.ts";
 import type { PruneSettingsReport } from "./prune-settings.ts";
-import type { Stage } from "./stages.ts";
+import type { Stage } from "./stage-names.ts";
 import type { OverridesReport } from "./status-overrides.ts";
 import type { SourceReport } from "./status-sources.ts";
 

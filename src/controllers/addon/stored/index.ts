@@ -6,9 +6,6 @@
  */
 
 export { Bodies } from "./bodies.ts";
-export { describeFencedLeader, FenceKeeper, fence, isConverting, isFenced } from "./fence.ts";
-export { keysFor } from "./manifest-keys.ts";
-export { bodyKeyOf, keyOfManifest, memberFor } from "./members.ts";
-export { NodeEntries } from "./nodes.ts";
-export { keysIn, keysOfMembers } from "./references.ts";
+export { memberFor } from "./members.ts";
+export { keysOfMembers } from "./references.ts";
 export { HEAD_KEY, StateStore } from "./state-store.ts";

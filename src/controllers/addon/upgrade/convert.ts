@@ -9,10 +9,7 @@ import { type SetNames, SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { readOwn, writeOwn } from "../state/own-config-map.ts";
 import { CONVERTED, fence } from "../stored/fence.ts";
 import type { NodeEntries } from "../stored/nodes.ts";
-import { type Imported, STATUS_MARKS } from "./import-state.ts";
-
-/** The label of the Secret with a package's record. */
-export const RENDER_LABEL = "keelson.dev/render";
+import { type Imported, RENDER_LABEL, STATUS_MARKS, unlessForbidden } from "./import-terms.ts";
 
 /** The dependencies of a conversion. */
 export interface ConversionPorts {
@@ -93,9 +90,4 @@ async function endAutomaticPins({ client, names }: ConversionPorts, signal: Abor
     manager: `${names.manager}-rollback`,
     signal,
   });
-}
-
-/** A `catch` handler for a store that the set may not read, and so cannot have written. */
-export function unlessForbidden(error: unknown): undefined {
-  if (!isKeelsonError(error, "Forbidden")) throw error;
 }

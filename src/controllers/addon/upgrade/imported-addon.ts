@@ -19,7 +19,7 @@ import {
 } from "../core/index.ts";
 import type { Pin } from "../state/control.ts";
 import { memberFor } from "../stored/members.ts";
-import type { ImportOptions } from "./import-state.ts";
+import type { ImportOptions } from "./import-terms.ts";
 import { IMPORTED } from "./imported-nodes.ts";
 import { ImportedRenders, isRemoval, type RenderContext } from "./imported-renders.ts";
 import type { OldRecord } from "./old-records.ts";

@@ -4,7 +4,7 @@ import { addonOf, addonOfFile } from "../../../manifest/index.ts";
 import { type Addon, activeOf, asRestored, EMPTY_STATE, type Files, type State } from "../core/index.ts";
 import { SAME_SOURCE } from "../state/former-state.ts";
 import { keyOfManifest } from "../stored/members.ts";
-import type { Imported, ImportOptions } from "./import-state.ts";
+import type { Imported, ImportOptions } from "./import-terms.ts";
 import { ImportedAddon } from "./imported-addon.ts";
 import { inventoryOf } from "./imported-inventory.ts";
 import { generationOf, IMPORTED, nodesOf } from "./imported-nodes.ts";

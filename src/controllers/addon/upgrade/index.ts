@@ -6,4 +6,5 @@
  * are loaded on demand.
  */
 export { type ConversionPorts, convert, finishConversion } from "./convert.ts";
-export { type Imported, type ImportOptions, importState } from "./import-state.ts";
+export { importState } from "./import-state.ts";
+export type { Imported, ImportOptions } from "./import-terms.ts";

@@ -14,7 +14,7 @@ import {
 import { type ManifestObject, withPackage } from "../../../manifest/index.ts";
 import { type Digest, fieldOf, type KubeObject } from "../../../object/index.ts";
 import type { Addon } from "../core/index.ts";
-import { RENDER_LABEL } from "./convert.ts";
+import { RENDER_LABEL } from "./import-terms.ts";
 import { ifDamaged, markedAs, PACKAGE_REF } from "./old-revisions.ts";
 
 /** What a record says about a render. */

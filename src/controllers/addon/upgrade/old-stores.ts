@@ -11,8 +11,7 @@ import { type OwnConfigMap, readOwn } from "../state/own-config-map.ts";
 import { STATE_KEY, STATUS_KEY } from "../state/saved-state.ts";
 import { isConverting, isFenced } from "../stored/fence.ts";
 import { keysFor } from "../stored/manifest-keys.ts";
-import { unlessForbidden } from "./convert.ts";
-import { type ImportOptions, STATUS_MARKS } from "./import-state.ts";
+import { type ImportOptions, STATUS_MARKS, unlessForbidden } from "./import-terms.ts";
 import { type OldRecord, readRecords } from "./old-records.ts";
 import { type OldRevision, readRevisions } from "./old-revisions.ts";
 
