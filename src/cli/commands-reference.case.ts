@@ -1,5 +1,5 @@
 import { BACKEND } from "./backend.ts";
-import type { Command, CommandOption } from "./command.ts";
+import { COMMAND_GROUPS, type Command, type CommandOption } from "./command.ts";
 import { flagsOf } from "./flags/command-flags.ts";
 
 /** Generates `docs/reference/commands.md` from the command definitions. */
@@ -9,8 +9,17 @@ export function commandsReference(commands: readonly Command[]): string {
     "",
     "Generated from the commands' own data: `npx vitest run --project unit src/cli/reference.test.ts -u`. [Exit codes, signals, completion](cli.md) · [settings](configuration.md)",
     "",
+    "`keelson COMMAND --help` describes a command's own flags. `--help-all` adds the settings and kubectl flags that it shares with others.",
+    "",
+    ...Object.entries(COMMAND_GROUPS).flatMap(([key, heading]) =>
+      rowsUnder(heading.replace(/:$/, ""), commands.filter(({ group }) => group === key).map(summaryRow)),
+    ),
     ...commands.flatMap(sectionOf),
   ].join("\n");
+}
+
+function summaryRow({ name, summary }: Command): readonly [string, string] {
+  return [`[\`${name}\`](#keelson-${name})`, summary];
 }
 
 function sectionOf(command: Command): readonly string[] {

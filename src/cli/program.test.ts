@@ -51,24 +51,21 @@ describe("the program", () => {
     expect((await runCli(["--help"], { programName: "kubectl keelson" })).out).toContain("Usage: kubectl keelson");
   });
 
-  it.each([[["plan", "--help"]], [["help", "plan"]]])(
-    "shows a command's settings, flags and exit codes: %j",
-    async (args) => {
-      const { code, out } = await runCli(args);
+  it("shows a command's settings, flags and exit codes with --help-all", async () => {
+    const { code, out } = await runCli(["plan", "--help-all"]);
 
-      expect(code).toBe(0);
-      for (const part of [
-        "--addon-path",
-        "ADDON_PATH",
-        "--kubeconfig",
-        "-n, --namespace",
-        "-o, --output",
-        "Exit codes:",
-      ]) {
-        expect(out).toContain(part);
-      }
-    },
-  );
+    expect(code).toBe(0);
+    for (const part of [
+      "--addon-path",
+      "ADDON_PATH",
+      "--kubeconfig",
+      "-n, --namespace",
+      "-o, --output",
+      "Exit codes:",
+    ]) {
+      expect(out).toContain(part);
+    }
+  });
 
   it.each([
     [["plon"], "unknown command 'plon'"],

@@ -4,6 +4,7 @@ import { COMMAND_GROUPS, type Command, type Operand } from "./command.ts";
 import { describeError } from "./describe-error.ts";
 import { EXIT, exitCodeOf } from "./exit-codes.ts";
 import { type CommandFlag, flagsOf } from "./flags/command-flags.ts";
+import { foldedFlags, foldedHelp, HELP_ALL } from "./flags/folded-flags.ts";
 import type { CliHost } from "./host.ts";
 import { type GivenFlag, invokeCommand } from "./invoke.ts";
 import { adviceFor } from "./other-commands.ts";
@@ -120,6 +121,12 @@ function addCommand(program: Commander, command: Command, { hint, flags, act }: 
   sub.showHelpAfterError(
     `Usage: ${name} ${command.name} ${sub.usage()}\nRun "${name} ${command.name} --help" for its flags.${hint === undefined ? "" : `\n${hint}`}`,
   );
+  const folded = foldedFlags(command, flags);
+  foldHelp(
+    sub,
+    options.filter(({ flag }) => folded.includes(flag)).map(({ option }) => option),
+    foldedHelp(folded, `${name} ${command.name}`),
+  );
   if (command.examples.length > 0) sub.addHelpText("after", exampleHelp(command, name));
   if (command.exitCodes.length > 0) sub.addHelpText("after", exitCodeHelp(command));
   sub.action(async () => {
@@ -131,6 +138,21 @@ function addCommand(program: Commander, command: Command, { hint, flags, act }: 
     });
     await act(sub.args, given);
   });
+}
+
+/** Makes `--help` print `summary` in place of the `folded` options, and adds the flag that prints them all. */
+function foldHelp(sub: Commander, folded: readonly Option[], summary: string): void {
+  let isFolded = folded.length > 0;
+  sub.addOption(new Option(HELP_ALL, "show this help with the shared flags").hideHelp(!isFolded));
+  sub.on(`option:${HELP_ALL.slice(2)}`, () => {
+    isFolded = false;
+    sub.help();
+  });
+  // Hide them only now, because commander does not suggest a hidden option after a typo.
+  sub.on("beforeHelp", () => {
+    for (const option of folded) option.hideHelp(isFolded);
+  });
+  sub.addHelpText("after", () => (isFolded ? summary : ""));
 }
 
 function commanderOption(flag: CommandFlag): Option {

@@ -7,15 +7,6 @@ import { EXIT } from "./exit-codes.ts";
 const page = readFileSync(new URL("../../docs/reference/cli.md", import.meta.url), "utf8");
 
 describe("docs/reference/cli.md", () => {
-  it("lists every command with its summary, and no other", () => {
-    const rows = [...page.matchAll(/^\| `keelson ([a-z-]+)[^|]*\| (.+) \|$/gm)].map(([, name, summary]) => [
-      name,
-      summary,
-    ]);
-
-    expect(rows).toEqual(COMMANDS.map(({ name, summary }) => [name, summary]));
-  });
-
   it("lists every exit code, and those of signals", () => {
     const codes = [...page.matchAll(/^\| (\d+(?:, \d+)*) \|/gm)].flatMap(([, code = ""]) =>
       code.split(", ").map(Number),
@@ -35,6 +26,14 @@ describe("docs/reference/cli.md", () => {
 });
 
 describe("docs/reference/commands.md", () => {
+  it("lists every command with its summary, and no other", () => {
+    const rows = [...commandsReference(COMMANDS).matchAll(/^\| \[`([a-z-]+)`\]\S+ \| (.+) \|$/gm)];
+
+    expect(rows.map(([, name, summary]) => `${name}: ${summary}`).sort()).toEqual(
+      COMMANDS.map(({ name, summary }) => `${name}: ${summary}`).sort(),
+    );
+  });
+
   it("matches the command definitions", async () => {
     await expect(commandsReference(COMMANDS)).toMatchFileSnapshot("../../docs/reference/commands.md");
   });

@@ -18,26 +18,30 @@ export interface CommandFlag {
   readonly fallback?: string | undefined;
   readonly required?: boolean;
   readonly repeated?: boolean | undefined;
+  /** True for kubectl's flags, and for a setting that other commands take too. */
+  readonly isShared?: boolean;
 }
 
 /** All flags of `command`: its own options, its settings, and kubectl's flags if it connects to a cluster. */
 export function flagsOf(command: Command, backend: Backend | undefined): readonly CommandFlag[] {
   const own = command.options.map((option): CommandFlag => ({ ...option, target: "option" }));
   if (command.kind === "plain" || backend === undefined) return own;
-  return [...own, ...settingFlags(command.settings, backend), ...kubectlFlags(command.settings, backend)];
+  return [...own, ...settingFlags(command, backend), ...kubectlFlags(command.settings, backend)];
 }
 
-function settingFlags(command: SettingsCommand, backend: Backend): readonly CommandFlag[] {
-  return settingsOf(command, backend).flatMap((setting) => {
+function settingFlags(command: Extract<Command, { kind: "backed" }>, backend: Backend): readonly CommandFlag[] {
+  return settingsOf(command.settings, backend).flatMap((setting) => {
     if (setting.flag === undefined) return [];
     const { value, words, isList: repeated } = setting;
-    return [{ target: "setting", name: setting.flag.slice(2), value, words, repeated, help: settingHelp(setting) }];
+    const isShared = setting.commands.some((name) => name !== command.name);
+    const name = setting.flag.slice(2);
+    return [{ target: "setting", name, value, words, repeated, isShared, help: settingHelp(setting) }];
   });
 }
 
 function kubectlFlags(command: SettingsCommand, backend: Backend): readonly CommandFlag[] {
   if (!backend.settings.kubectl.commands.includes(command)) return [];
-  return backend.kubectlFlags.map((flag): CommandFlag => ({ ...flag, target: "kubectl" }));
+  return backend.kubectlFlags.map((flag): CommandFlag => ({ ...flag, target: "kubectl", isShared: true }));
 }
 
 function settingsOf(command: SettingsCommand, backend: Backend): readonly Setting<unknown>[] {
