@@ -40,7 +40,7 @@ function wrongSelectors(expression: string): readonly string[] {
   const selectors = [...expression.matchAll(/\b((?:keelson|process|nodejs)_[a-z_]+)\{([^}]*)\}/g)];
   return selectors.flatMap(([, name = "", selector = ""]) => {
     const [metric = ""] = metricsIn(name);
-    const labels: readonly string[] = ["job", ...(METRICS[metric as keyof typeof METRICS]?.labels ?? [])];
+    const labels: readonly string[] = ["cluster", "job", ...(METRICS[metric as keyof typeof METRICS]?.labels ?? [])];
     const used = [...selector.matchAll(/(\w+)\s*(?:=~|!=|!~|=)/g)].map(([, label = ""]) => label);
     return used.filter((label) => !labels.includes(label)).map((label) => `${name}{${label}}`);
   });

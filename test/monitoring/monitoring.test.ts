@@ -1,9 +1,11 @@
 import { spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { describeWithControlPlane, eventually, FixtureError, repositoryRoot } from "../control-plane/index.ts";
 import { account, ServedDaemon } from "../integration/addon-fixture/index.ts";
+import { dashboardQueries } from "./dashboard.ts";
 import { Prometheus, whyNoPrometheus } from "./prometheus.ts";
 
 const monitoring = (file: string): string => join(repositoryRoot, "deploy/monitoring", file);
@@ -14,16 +16,86 @@ function promtool(...args: readonly string[]): string {
   return `${status === 0 ? "ok" : `exit code ${status}`}\n${stdout}${stderr}`;
 }
 
-/** The queries of the dashboard, with Grafana's variables as Grafana would fill them in. */
-function dashboardQueries(): readonly string[] {
-  const { panels } = JSON.parse(readFileSync(monitoring("keelson.dashboard.json"), "utf8")) as {
-    panels: readonly { readonly targets?: readonly { readonly expr: string }[] }[];
+/** Lets promtool check that `expr` returns exactly the label sets `rows` if each of `series` has its value. */
+function evaluate(expr: string, series: Readonly<Record<string, number>>, rows: readonly string[]): string {
+  const folder = mkdtempSync(join(tmpdir(), "keelson-promtool-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const test = {
+    interval: "1m",
+    input_series: Object.entries(series).map(([name, value]) => ({ series: name, values: String(value) })),
+    promql_expr_test: [{ expr, eval_time: "0m", exp_samples: rows.map((labels) => ({ labels, value: 1 })) }],
   };
-  const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr));
-  return queries.map((query) => query.replaceAll("$__rate_interval", "1m").replace(/\$\w+/g, ".*"));
+  writeFileSync(join(folder, "test.yaml"), JSON.stringify({ tests: [test] }));
+  return promtool("test", "rules", join(folder, "test.yaml"));
+}
+
+function declareClusters(): void {
+  const title = "Versions and states by cluster";
+  // Static Pods are scraped on loopback, so instances of different clusters can have the same name.
+  const of = (cluster: string, instance: string): string =>
+    `cluster="${cluster}",job="keelson",instance="${instance}",controller="addon"`;
+  const [staging, follower, production] = [of("staging", "a"), of("production", "a"), of("production", "b")];
+  const fleet = {
+    [`keelson_leader{${staging}}`]: 1,
+    [`keelson_converged{${staging}}`]: 1,
+    [`keelson_package_state{${staging},package="dns",state="failed"}`]: 1,
+    [`keelson_package_chart_info{${staging},package="dns",version="2.0.0"}`]: 1,
+    [`keelson_package_state{${staging},package="flannel",state="current"}`]: 1,
+    [`keelson_leader{${follower}}`]: 0,
+    [`keelson_converged{${follower}}`]: 0,
+    [`keelson_package_state{${follower},package="dns",state="rendering"}`]: 1,
+    [`keelson_leader{${production}}`]: 1,
+    [`keelson_converged{${production}}`]: 1,
+    [`keelson_package_state{${production},package="dns",state="current"}`]: 1,
+    [`keelson_package_chart_info{${production},package="dns",version="1.0.0"}`]: 1,
+    [`keelson_addon_rolled_back{${production},addon="dns"}`]: 1,
+  };
+  const rolledBack = '{cluster="production",package="dns",version="1.0.0",state="rolled back"}';
+
+  it("lists each leader's packages with version and state", () => {
+    const [query = ""] = dashboardQueries({ title });
+    const rows = [
+      '{cluster="staging",package="dns",version="2.0.0",state="failed"}',
+      '{cluster="staging",package="flannel",state="current"}',
+      rolledBack,
+    ];
+
+    expect(evaluate(query, fleet, rows)).toMatch(/^ok\n/);
+  });
+
+  it("shows only the selected cluster", () => {
+    const [query = ""] = dashboardQueries({ title, cluster: "production" });
+
+    expect(evaluate(query, fleet, [rolledBack])).toMatch(/^ok\n/);
+  });
+
+  it("selects by cluster wherever it selects by job", () => {
+    const selectors = dashboardQueries({ cluster: "edge" }).map((query) => query.match(/\{[^}]*job=~[^}]*\}/g) ?? []);
+
+    expect(selectors.filter((found) => found.length === 0)).toEqual([]);
+    expect(selectors.flat().filter((selector) => !selector.includes('cluster=~"edge"'))).toEqual([]);
+  });
+
+  it("does not take a follower for the leader of another cluster", () => {
+    const [query = ""] = dashboardQueries({ title: "In sync" });
+
+    expect(evaluate(query, fleet, ['{controller="addon"}'])).toMatch(/^ok\n/);
+  });
+
+  it("works if the series have no cluster label", () => {
+    const [query = ""] = dashboardQueries({ title });
+    const single = Object.entries(fleet)
+      .filter(([name]) => name.includes("staging"))
+      .map(([name, value]) => [name.replace('cluster="staging",', ""), value]);
+    const rows = ['{package="dns",version="2.0.0",state="failed"}', '{package="flannel",state="current"}'];
+
+    expect(evaluate(query, Object.fromEntries(single), rows)).toMatch(/^ok\n/);
+  });
 }
 
 function declare(): void {
+  describe("the dashboard, with several clusters", declareClusters);
+
   describe("alert rules", () => {
     it("pass promtool's check", () => {
       expect(promtool("check", "rules", RULES)).toMatch(/^ok\n.*SUCCESS: \d+ rules found/s);
