@@ -34,10 +34,14 @@ const config: ViteUserConfig = defineConfig({
     projects: [
       // Turn off isolation, so that the test files in a worker share loaded modules. This is safe because modules keep no
       // state, and no test mocks a module.
-      project("unit", ["src/**/*.test.ts", "ui/**/*.test.ts", "tools/**/*.test.ts", "test/life-cycle/*.test.ts"], {
-        isolate: false,
-        exclude: TEMPLATES,
-      }),
+      project(
+        "unit",
+        ["src/**/*.test.ts", "ui/**/*.test.ts", "bench/*.test.ts", "tools/**/*.test.ts", "test/life-cycle/*.test.ts"],
+        {
+          isolate: false,
+          exclude: TEMPLATES,
+        },
+      ),
       project("embedded", EMBEDDED, { ...withProcesses, testTimeout: 180_000 }),
       // `make test` runs the two projects above, which need only Node.js.
       project("templates", TEMPLATES),

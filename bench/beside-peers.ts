@@ -1,4 +1,5 @@
 // Tables for RESULTS.md that compare Keelson with other tools (peers). Every compared value is a cost, so lower is better.
+import { EARLIER_RELEASE } from "./ratios.ts";
 import type { Figure, Section, Table } from "./results.ts";
 
 interface Beside {
@@ -36,6 +37,7 @@ export function tableOfLosses(
     ...(comparison === undefined ? [] : lossesIn(comparison)).map((loss) => [title, ...loss]),
     ...figures
       .map(besideOf)
+      .filter(({ peer }) => peer !== EARLIER_RELEASE)
       .flatMap(({ name, own, peer = "", other }) => (isLess(other, own) ? [[title, name, peer]] : [])),
   ]);
   return { columns: ["workload", "measurement", "does better"], rows };

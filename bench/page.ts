@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tableBesidePeers, tableOfLosses } from "./beside-peers.ts";
+import { withoutTargets } from "./ratios.ts";
 import { PAGE_PARTS, type PartName, paragraphs, renderTable, type Section } from "./results.ts";
 
 /** The circumstances of a measurement. */
@@ -16,13 +17,14 @@ export type PageSection = Omit<Section, "tables" | "notes"> & Run;
 
 const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measured program share these cores. Requests are counted in
 the API server's audit log, without those for Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
-ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians.
+ConfigMaps, ServiceAccounts, Services, ClusterRoles and Deployments without replicas. Repeated measurements are given as medians,
+with their range in brackets. "Within the noise" means that a range overlaps with Keelson's.
 Memory is resident memory, and 1 MB is 1,000,000 bytes.
 On a virtual machine, absolute times can differ by a factor of two between runs, for every tool. Compare the ratios.`;
 
 const COMMANDS = `\`make bench\` regenerates this page in about 70 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
 part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
-nodes and larger workloads. [results.json](results.json) has further figures, and the project's target for each, met or missed.`;
+nodes and larger workloads. [results.json](results.json) has further figures.`;
 
 /**
  * Replaces the stored results of the benchmarks in `parts`. If `sections` has no result for one of them, its old result is
@@ -38,7 +40,8 @@ export function updatePage(folder: string, parts: readonly PartName[], sections:
   writeFileSync(join(folder, "RESULTS.md"), renderPage(all));
 }
 
-function renderPage(sections: readonly PageSection[]): string {
+/** The text of RESULTS.md. */
+export function renderPage(sections: readonly PageSection[]): string {
   const distinct = (field: "date" | "machine" | "title"): readonly string[] => [
     ...new Set(sections.map((section) => section[field])),
   ];
@@ -70,7 +73,7 @@ function renderTopic(sections: readonly PageSection[]): readonly string[] {
   const figures = sections.flatMap((section) => section.figures).filter(({ isMinor }) => !isMinor);
   return [
     sections.map(({ method }) => method).join("\n"),
-    ...sections.flatMap(({ comparison }) => (comparison === undefined ? [] : renderTable(comparison))),
+    ...sections.flatMap(({ comparison }) => (comparison === undefined ? [] : renderTable(withoutTargets(comparison)))),
     figures.length === 0 ? "" : renderTable(tableBesidePeers(figures)),
   ];
 }

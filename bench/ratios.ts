@@ -1,7 +1,13 @@
 // Reports results whose target is a ratio between two series of measurements. If the difference between the series is
 // within the noise, the report says so.
-import type { Figure, Section } from "./results.ts";
+import type { Figure, Section, Table } from "./results.ts";
 import { median, spread } from "./statistics.ts";
+
+/** The reference that is an earlier build of Keelson. RESULTS.md omits its results. */
+export const EARLIER_RELEASE = "earlier release";
+
+const COLUMNS = ["measurement", "Keelson", "beside", "its result", "ratio", "target"];
+const NOISE = "within the noise";
 
 /** One metric, measured for Keelson and for a reference tool. */
 export interface Ratio {
@@ -15,21 +21,44 @@ export interface Ratio {
   readonly limit: number;
 }
 
-/** Converts `ratios` into results with targets, and into a comparison table for RESULTS.md. */
+/** Converts `ratios` into results with targets, and into a comparison table. */
 export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison"> {
   return {
     figures: ratios.map(figureOf),
     comparison: {
-      columns: ["measurement", "Keelson", "beside", "its result", "ratio", "target"],
+      columns: COLUMNS,
       rows: ratios.map((each) => [
         each.unit === "requests" ? each.name : `${each.name}, ${each.unit}`,
         spread(each.own, digitsOf(each)),
         each.peer,
         spread(each.other, digitsOf(each)),
-        `${ratioOf(each).toFixed(2)}${isNoise(each) ? ", within the noise" : ""}`,
+        `${ratioOf(each).toFixed(2)}${isNoise(each) ? `, ${NOISE}` : ""}`,
         `${targetOf(each)}: ${verdictOf(each)}`,
       ]),
     },
+  };
+}
+
+/**
+ * Converts a table of {@link reportRatios} for RESULTS.md: one row per measurement and one column per tool, without targets
+ * and earlier releases. Any other table is returned unchanged.
+ */
+export function withoutTargets(table: Omit<Table, "title">): Omit<Table, "title"> {
+  if (table.columns.join() !== COLUMNS.join()) return table;
+  const cells = table.rows.map(([name = "", own = "", peer = "", other = "", ratio = ""]) => ({
+    name,
+    own,
+    peer,
+    other: ratio.endsWith(NOISE) ? `${other}, ${NOISE}` : other,
+  }));
+  const peers = [...new Set(cells.map(({ peer }) => peer))].filter((peer) => peer !== EARLIER_RELEASE);
+  return {
+    columns: ["measurement", "Keelson", ...peers],
+    rows: [...new Map(cells.map(({ name, own }) => [name, own]))].map(([name, own]) => [
+      name,
+      own,
+      ...peers.map((peer) => cells.find((cell) => cell.name === name && cell.peer === peer)?.other ?? "–"),
+    ]),
   };
 }
 
@@ -37,7 +66,7 @@ function figureOf(ratio: Ratio): Figure {
   const { name, unit, own, peer, other, limit } = ratio;
   const text = (values: readonly number[]): string => `${median(values).toFixed(digitsOf(ratio))} ${unit}`;
   const isUnsure = own.length === 1 && (unit === "s" || unit === "ms" || Math.abs(ratioOf(ratio) - 1) < 0.05);
-  const caveat = isNoise(ratio) ? "within the noise" : isUnsure ? "in one run" : undefined;
+  const caveat = isNoise(ratio) ? NOISE : isUnsure ? "in one run" : undefined;
   // RESULTS.md counts a result such as `5.33 s; kubectl 9.11 s` as a win or a loss against the other tool. So use a
   // different format if the result is uncertain.
   const measured =

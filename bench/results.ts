@@ -16,7 +16,6 @@ export const PAGE_PARTS = [
   "overrides",
   "environment",
   "removal",
-  "earlier",
   "delivery",
   "sriov",
   "sriov-nodes",
@@ -24,7 +23,16 @@ export const PAGE_PARTS = [
   "version",
 ] as const;
 /** Benchmarks that run only if `--only` names them. Their results are printed, but not saved. */
-export const OTHER_PARTS = ["charts-daemon", "serving", "history", "trouble", "sandbox", "node", "fleet"] as const;
+export const OTHER_PARTS = [
+  "earlier",
+  "charts-daemon",
+  "serving",
+  "history",
+  "trouble",
+  "sandbox",
+  "node",
+  "fleet",
+] as const;
 export type PartName = (typeof PAGE_PARTS)[number] | (typeof OTHER_PARTS)[number] | "soak";
 
 /** One reported metric: its measured value and its target. */

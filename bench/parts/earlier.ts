@@ -7,7 +7,7 @@ import { Daemon, keelsonApply } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
-import { type Ratio, reportRatios } from "../ratios.ts";
+import { EARLIER_RELEASE, type Ratio, reportRatios } from "../ratios.ts";
 import type { Section } from "../results.ts";
 import { runPass } from "../run-pass.ts";
 import { median } from "../statistics.ts";
@@ -43,7 +43,7 @@ export async function measureEarlier(given: Settings): Promise<readonly Section[
       name,
       unit,
       own: samples.own.map((sample) => sample[field as keyof Sample]),
-      peer: "earlier release",
+      peer: EARLIER_RELEASE,
       other: samples.earlier.map((sample) => sample[field as keyof Sample]),
       limit: 1.05,
     }),

@@ -7,7 +7,7 @@ import { type Access, type Fixture, withFixture } from "../fixture.ts";
 import { Daemon, keelsonProgram } from "../keelson.ts";
 import type { Settings } from "../options.ts";
 import { type Platform, writePlatform } from "../platform-load.ts";
-import { type Ratio, reportRatios } from "../ratios.ts";
+import { EARLIER_RELEASE, type Ratio, reportRatios } from "../ratios.ts";
 import { atMost, type Section } from "../results.ts";
 import { type PassCost, runPass } from "../run-pass.ts";
 import { median } from "../statistics.ts";
@@ -16,19 +16,8 @@ import { applyCharts, type Charts, helmUpgrade, packageCharts, writeCharts, writ
 const TITLE = "Charts with many CRDs";
 const LARGEST = "addon-00";
 
-const PROFILE = `In a separate profile (\`node --cpu-prof\`), no single cost is left whose removal would halve a restart. It must read every CRD
-and compare it with its manifest. An edit does not parse unchanged CRDs again, unless an earlier release has stored their render.
-The daemon keeps the desired CRDs as JSON text, which takes 15.5 MB.
-
-| share of the daemon's main thread, %                 | restart | values edit |
-|------------------------------------------------------|---------|-------------|
-| receiving and parsing the live objects               | 14      | 2           |
-| comparing them with their manifests, and hashing     | 22      | 1           |
-| scanning the directory, unpacking the chart archives | 11      | 11          |
-| running Helm and reading its output                  | 0       | 24          |
-| reading and writing stored renders                   | 5       | 2           |
-| garbage collection                                   | 18      | 15          |
-| loading the program, status, revisions and the rest  | 30      | 45          |`;
+const PROFILE =
+  "A restart reads every CRD and compares it with its manifest. The daemon keeps the desired CRDs as JSON text, which takes 15.5 MB.";
 
 type DaemonSample = Readonly<Record<"restart" | "edit" | "megabytes", number>>;
 
@@ -103,7 +92,7 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
     name,
     unit: field === "megabytes" ? "MB" : "s",
     own: samples.own.map((sample) => sample[field]),
-    peer: "earlier release",
+    peer: EARLIER_RELEASE,
     other: samples.earlier.map((sample) => sample[field]),
     limit,
   });
@@ -116,9 +105,9 @@ async function measureDaemons(fixture: Access, load: Charts): Promise<Section> {
   return {
     part: "platform-daemon",
     title: TITLE,
-    method: `The daemons of this build and of ${settings.earlier} alternate ${settings.rounds} times on the embedded API server. CPU time is counted until the daemon is idle, and memory is measured as soon as it is idle after the restart, when garbage of the start may remain.\n${PROFILE}`,
+    method: `The daemon is restarted ${settings.rounds} times on the embedded API server. CPU time is counted until the daemon is idle, and memory is measured as soon as it is idle after the restart, when garbage of the start may remain.\n${PROFILE}`,
     ...table,
-    figures: [...figures, atMost("idle daemon", median(memory.own), { limit: 90, unit: "MB" })],
+    figures: [...figures, atMost("idle daemon", median(memory.own), { limit: 90, unit: "MB", isMinor: true })],
     tables: [],
     notes: [],
   };

@@ -8,7 +8,7 @@ import { Daemon } from "../keelson.ts";
 import { LiveView } from "../live-view.ts";
 import { writeLoad } from "../load.ts";
 import type { Settings } from "../options.ts";
-import { type Ratio, reportRatios } from "../ratios.ts";
+import { EARLIER_RELEASE, type Ratio, reportRatios } from "../ratios.ts";
 import type { Section } from "../results.ts";
 
 const ADDONS = 20;
@@ -30,7 +30,7 @@ export async function measureRemoval(settings: Settings): Promise<readonly Secti
     name,
     unit,
     own: samples.own.map((sample) => sample[field]),
-    peer: "earlier release",
+    peer: EARLIER_RELEASE,
     other: samples.earlier.map((sample) => sample[field]),
     limit: 1,
   });
@@ -38,7 +38,7 @@ export async function measureRemoval(settings: Settings): Promise<readonly Secti
     {
       part: "removal",
       title: "Removing add-ons",
-      method: `The folders of ${ADDONS} add-ons with ${size} objects are removed under a running daemon, without a prune limit. This build and ${settings.earlier} alternate ${settings.rounds} times on one control plane. The time includes the prune settle time of 2 s, and the requests include those for Keelson's own objects.`,
+      method: `The folders of ${ADDONS} add-ons with ${size} objects are removed under a running daemon, without a prune limit. This is done ${settings.rounds} times on one control plane. The time includes the prune settle time of 2 s, and the requests include those for Keelson's own objects.`,
       ...reportRatios([
         ratio("until the last object is gone", "s", "wallSeconds"),
         ratio("CPU time", "s", "cpuSeconds"),
