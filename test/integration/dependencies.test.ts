@@ -71,6 +71,24 @@ describeWithControlPlane("keelson.dev/after", (plane) => {
     await cluster.has("wait-only-1", undefined);
   });
 
+  it("goes on after a restart if a new package waits for another package", async () => {
+    const options = { set: "first", revisions, prune };
+    const files = {
+      "cni/keelson.yaml": addonDescriptor("cni", {}),
+      "cni/release.yaml": file(workload("first", "bad")),
+      "web/keelson.yaml": addonDescriptor("web", AFTER_CNI),
+      "web/release.yaml": file(valued("first-package", "1")),
+    };
+    let daemon = await startDaemon(plane(), { ...options, files });
+    await waiting(daemon, 1);
+    await daemon.stop();
+
+    daemon = await startDaemon(plane(), { ...options, directory: daemon.path, instance: "second" });
+    daemon.write("cni/release.yaml", file(workload("first", "1")));
+
+    await cluster.has("first-package", "1");
+  });
+
   it("neither reverts nor prunes after a failover without revisions", async () => {
     const first = await startDaemon(plane(), { set: "ha", prune, files: release("ha", "1", "1") });
     await cluster.has("ha-object", "1");

@@ -60,6 +60,8 @@ export interface Timers {
 export const CALM: Timers = { isSettled: true, areOverdue: false, isRevisionOpen: false };
 
 export class Cluster {
+  /** The engine keeps a pause that has ended until the decisions that follow are stored. */
+  endedPauses: Pick<core.Requests, "pausedAddons" | "pausedFiles" | "pausedObjects"> | undefined;
   state: core.State = core.EMPTY_STATE;
   control: Control = new Control();
   nodes: Map<string, core.NodeEntry> = new Map();
@@ -191,8 +193,10 @@ export class Cluster {
 
   #objectRequests(situation: core.Situation): Request[] {
     const requests: Request[] = [];
+    if (this.endedPauses !== undefined && core.advance(situation) === situation.state) this.endedPauses = undefined;
+    const ended = this.endedPauses && { ...situation, requests: { ...situation.requests, ...this.endedPauses } };
     for (const [key, { addon }] of this.state.inventory) {
-      const content = writeOf(situation, key)?.digest;
+      const content = ended && !writeOf(ended, key) ? undefined : writeOf(situation, key)?.digest;
       // The API server rejects an invalid manifest.
       if (content !== undefined && !content.startsWith("invalid"))
         requests.push({ kind: "apply", key, content, addon });

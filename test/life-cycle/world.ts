@@ -214,6 +214,12 @@ export class World {
 
   unpause(): void {
     const { pausedAddons, pausedFiles, pausedObjects, invalid } = this.cluster.control;
+    const before = this.cluster.endedPauses;
+    this.cluster.endedPauses = {
+      pausedAddons: new Set([...pausedAddons, ...(before?.pausedAddons ?? [])]),
+      pausedFiles: new Set([...pausedFiles, ...(before?.pausedFiles ?? [])]),
+      pausedObjects: new Set([...pausedObjects, ...(before?.pausedObjects ?? [])]),
+    };
     for (const set of [pausedAddons, pausedFiles, pausedObjects, invalid]) set.clear();
   }
 

@@ -102,6 +102,7 @@ export class AddonLoop {
       },
       onRollback: (addon, cause) => listener.onRollback?.(addon, cause),
       onEdit: () => (this.#isRunning ? this.#wake() : this.#decideSoon()),
+      onExpiry: () => void this.onControl(this.parts.cycle.control).catch((error: unknown) => this.#onFailure(error)),
       onChange: (isUrgent) => {
         this.parts.cycle.invalidate();
         this.#writer?.changed(isUrgent);
@@ -212,9 +213,10 @@ export class AddonLoop {
       this.#imported = control.suspended;
       pauses.suspend("import", suspendedByImport(control, cycle));
     }
-    await pipeline.onEnvironment(control.environment, this.#signal);
-    await this.decide().catch((error: unknown) => this.#onFailure(error));
-    endPauses();
+    await pipeline
+      .onEnvironment(control.environment, this.#signal)
+      .then(() => this.decide().catch((error: unknown) => this.#onFailure(error)))
+      .finally(endPauses);
     this.#reportNewInput();
     this.#wake();
   }

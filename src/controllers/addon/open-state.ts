@@ -4,7 +4,7 @@ import { OverrideStore } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { loadOverrides } from "./candidates/pipeline.ts";
 import { type Files, NO_OVERRIDES } from "./core/index.ts";
-import { StateKeeper } from "./cycle/keeper.ts";
+import { type KeeperPorts, StateKeeper } from "./cycle/keeper.ts";
 import { Merger } from "./cycle/merge.ts";
 import { inSettings } from "./install/stored-render.ts";
 import type { FormerState } from "./state/former-home.ts";
@@ -15,7 +15,7 @@ import type { NodeEntries } from "./stored/nodes.ts";
 import { convert, importState } from "./upgrade/index.ts";
 
 /** Locates a set's state. */
-export interface StateOptions {
+export interface StateOptions extends Pick<KeeperPorts, "prepare"> {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly set: string;
@@ -53,6 +53,7 @@ export function openState(options: StateOptions): OpenState {
   };
   const keeper = new StateKeeper({
     store,
+    prepare: options.prepare,
     async importState(status, signal) {
       const control = await readOwn(client, names.controlConfigMap, signal);
       const sources = { client, set, revisionNamespace, status, control, former, storedOverrides };

@@ -84,6 +84,7 @@ export class SetParts {
         note(pauseEntry(change, clock.now()));
         onChange();
       },
+      onExpiry: context.onExpiry,
     });
     this.confirmations = this.#buildConfirmations();
     signal.addEventListener("abort", () => this.pauses.stop(), { once: true });
@@ -137,6 +138,7 @@ export class SetParts {
       nodes: this.nodes,
       former: this.#context.former,
       files: () => this.cycle.situation.leader.files,
+      prepare: (state, signal) => this.cycle.load(signal, state),
     });
   }
 

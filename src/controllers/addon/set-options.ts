@@ -94,6 +94,8 @@ export interface PartsContext {
   readonly onRollback: (addon: string, cause: string) => void;
   /** Called when a change of the state waits to be stored. */
   readonly onEdit: () => void;
+  /** Called when the time of a pause is over. */
+  readonly onExpiry: () => void;
   /** Called when an input of the decisions has changed. `isUrgent` asks for the status to be written soon. */
   readonly onChange: (isUrgent?: boolean) => void;
   readonly signal: AbortSignal;

@@ -18,6 +18,7 @@ function fixture() {
     clock,
     log: silentLogger,
     onChange: ({ kind, pause }) => changes.push(`${kind} ${pause.target.kind}`),
+    onExpiry: () => changes.push("expiry"),
   });
   const pause = (target: PauseTarget, forMs: number): Pause => ({
     target,
@@ -30,16 +31,21 @@ function fixture() {
 }
 
 describe("Pauses", () => {
-  it("expire by themselves", async () => {
-    const { clock, reported: notified, changes, pauses, pause } = fixture();
+  it("report their expiry, and end only once the update that follows it has ended", async () => {
+    const { clock, reported, changes, pauses, pause } = fixture();
+    const requested = [pause(OBJECT, 1_000), pause(FILE, 5_000)];
 
-    pauses.set([pause(OBJECT, 1_000), pause(FILE, 5_000)]);
+    pauses.set(requested);
     await clock.advance(1_000);
+    const end = pauses.extend(requested);
+    expect(reported.at(-1)!(ref, undefined)).toBeDefined();
+    end();
     expect(pauses.current.map(({ target }) => target)).toEqual([FILE]);
     await clock.advance(4_000);
+    pauses.extend(requested)();
 
-    expect(changes).toEqual(["began object", "began file", "over object", "over file"]);
-    expect(notified.at(-1)).toBeUndefined();
+    expect(changes).toEqual(["began object", "began file", "expiry", "over object", "expiry", "over file"]);
+    expect(reported.at(-1)).toBeUndefined();
   });
 
   it("end when they are removed, and are ignored once they have expired", () => {

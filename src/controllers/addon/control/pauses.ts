@@ -12,6 +12,8 @@ export interface PausesPorts {
   readonly log: Logger;
   /** Called when a pause begins, is ended by a user, or expires. */
   readonly onChange: (change: PauseChange) => void;
+  /** Called when the time of a pause is over. It stays active until the pauses are set again. */
+  readonly onExpiry: () => void;
 }
 
 /** The beginning or the end of a pause. */
@@ -29,7 +31,7 @@ const MESSAGES = {
   over: "{target} is no longer paused: the pause expired",
 } as const;
 
-/** Passes the active pauses to the engine, and ends each pause when it expires. */
+/** Passes the active pauses to the engine, and reports when one expires. */
 export class Pauses {
   readonly #ports: PausesPorts;
   #pauses: ReadonlyMap<string, Pause> = new Map();
@@ -54,7 +56,7 @@ export class Pauses {
   extend(requested: readonly Pause[], invalid?: PausedUntil): () => void {
     const update = ++this.#updates;
     this.suspendAlso("invalid", invalid);
-    this.set([...this.#pauses.values(), ...requested]);
+    this.#replace([...this.#pauses.values(), ...this.#unexpired(requested)]);
     return () => {
       if (this.#updates !== update) return;
       this.suspend("invalid", invalid);
@@ -63,10 +65,18 @@ export class Pauses {
   }
 
   /** Replaces the pauses with those that users have requested. Ignores pauses that have expired. */
-  set(said: readonly Pause[]): void {
-    const { clock } = this.#ports;
+  set(requested: readonly Pause[]): void {
+    this.#replace(this.#unexpired(requested));
+  }
+
+  #unexpired(pauses: readonly Pause[]): readonly Pause[] {
+    return pauses.filter(({ until }) => until > this.#ports.clock.now());
+  }
+
+  #replace(pauses: readonly Pause[]): void {
+    const { clock, onExpiry } = this.#ports;
     const now = clock.now();
-    const next = new Map(said.filter(({ until }) => until > now).map((pause) => [targetKey(pause.target), pause]));
+    const next = new Map(pauses.map((pause) => [targetKey(pause.target), pause]));
     const before = this.#pauses;
     if (next.size === 0 && before.size === 0) return;
     this.#pauses = next;
@@ -78,10 +88,8 @@ export class Pauses {
     }
     if (!equalJson([...before], [...next])) this.#apply();
     this.#cancel?.();
-    this.#cancel = undefined;
-    if (next.size === 0) return;
-    const soonest = Math.min(...[...next.values()].map(({ until }) => until));
-    this.#cancel = clock.after(soonest - now, () => this.set([...next.values()]));
+    const ends = this.#unexpired(this.current).map(({ until }) => until);
+    this.#cancel = ends.length === 0 ? undefined : clock.after(Math.min(...ends) - now, onExpiry);
   }
 
   /** Like {@link suspend}, but the objects that are already suspended for this cause stay so. */

@@ -249,9 +249,9 @@ export class CurrentView implements SetView {
     this.#assumed = entry;
   }
 
-  /** Loads the manifests that the situation needs. */
-  load(signal: AbortSignal): Promise<void> {
-    return this.#needed.load(this.situation, this.source?.overrides, signal);
+  /** Loads the manifests that the situation needs, or will need with another state. */
+  load(signal: AbortSignal, state: State = this.state): Promise<void> {
+    return this.#needed.load({ ...this.situation, state }, this.source?.overrides, signal);
   }
 
   /** Frees the manifests that nothing needs. */

@@ -22,6 +22,8 @@ export interface KeeperPorts {
   readonly store: StateStore;
   /** Called if the cluster has no state. Writes nothing. */
   readonly importState: (status: OwnConfigMap | undefined, signal: AbortSignal) => Promise<Conversion | undefined>;
+  /** Loads the manifests that decisions about a state need, before any part can see that state. */
+  readonly prepare?: ((state: State, signal: AbortSignal) => Promise<void>) | undefined;
 }
 
 /** Holds the state that was last read or written, and knows why it cannot be. */
@@ -68,11 +70,14 @@ export class StateKeeper {
 
   /** Like {@link load}, but it rejects. */
   async read(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<void> {
-    const { store, importState } = this.#ports;
-    const state = await store.load(signal, { configMap: status });
-    this.#conversion = state === undefined ? await importState(status, signal) : undefined;
+    const { store, importState, prepare } = this.#ports;
+    const stored = await store.load(signal, { configMap: status });
+    const conversion = stored === undefined ? await importState(status, signal) : undefined;
     // A set that stores no state still notices another source.
-    this.#set(state ?? this.#conversion?.state ?? { ...EMPTY_STATE, source: sourceNameIn(status?.data[STATE_KEY]) });
+    const state = stored ?? conversion?.state ?? { ...EMPTY_STATE, source: sourceNameIn(status?.data[STATE_KEY]) };
+    await prepare?.(state, signal);
+    this.#conversion = conversion;
+    this.#set(state);
     [this.isLoaded, this.isUnstored, this.readError] = [true, false, undefined];
   }
 
