@@ -29,15 +29,6 @@ describe("one add-on", () => {
     );
   });
 
-  it("that an error has hidden in every revision has an explanation instead of a history", async () => {
-    const { run, root, client } = await cluster();
-    await client.raw("DELETE", "/api/v1/namespaces/keelson-system/secrets/keelson-revision.1");
-    writeFiles(root, { "dns/core.yaml": "kind: [" });
-    await run("apply -R -f DIR");
-
-    expect((await run("history dns")).err).toContain("no add-on dns/, because an error hid its objects");
-  });
-
   it("that is edited under a pin of the set stores no second rollback", async () => {
     const { run, apply, json } = await cluster();
     await apply(version("2"));
@@ -46,22 +37,22 @@ describe("one add-on", () => {
     await apply(version("1"));
 
     const causes = (await json("history")).revisions.map(({ cause }: { cause: string }) => cause.split(" by ")[0]);
-    expect(causes.slice(2)).toEqual(["rollback to 1", "files changed, objects did not"]);
+    expect(causes.slice(2)).toEqual(["rollback to 1"]);
   });
 
-  it("can be rolled back to a revision that lacks the hidden objects of another add-on, which cannot", async () => {
-    const { run, apply, root, client, values } = await cluster();
-    await client.raw("DELETE", "/api/v1/namespaces/keelson-system/secrets/keelson-revision.1");
-    writeFiles(root, { "dns/other.yaml": labelled("other"), "dns/core.yaml": "kind: [" });
+  it("can be rolled back to a revision in which an error hid another add-on's objects", async () => {
+    const { run, apply, root, values } = await cluster();
+    writeFiles(root, { ...version("2"), "dns/other.yaml": labelled("other"), "dns/core.yaml": "kind: [" });
     await run("apply -R -f DIR");
     await apply(version("3"));
 
-    expect((await run("history")).out).toMatch(/^1 .*; incomplete /m);
-    for (const line of ["rollback 1 --yes", "rollback dns 1 --yes", "rollback dns 1 --dry-run"])
-      expect((await run(line)).err).toContain("revision 1 lacks objects of dns/ that an error in the source hid");
-    expect((await run("rollback cni 1 --yes")).code).toBe(0);
+    expect((await run("rollback cni 2 --yes")).code).toBe(0);
     await apply();
-    expect(await values()).toBe("1 3 3");
+    expect(await values()).toBe("2 3 3");
+
+    expect((await run("rollback dns 2 --yes")).code).toBe(0);
+    await apply();
+    expect(await values()).toBe("2 1 3");
   });
 
   it("of manifests has the version of its images in status, history and rollback", async () => {
@@ -108,7 +99,7 @@ describe("one add-on", () => {
     });
     await run("apply -R -f DIR --timeout 500ms");
 
-    expect((await run("status cni")).out).toMatch(/To see why: +keelson status late\.yaml\n/);
+    expect((await run("status cni")).out).toContain("Will be deleted when the change of db is applied");
   });
 
   it.skipIf(LACKS_PROGRAMS)("is named if its values change, and with the version that fails to render", async () => {
@@ -161,14 +152,14 @@ describe("one add-on", () => {
     expect((await json("plan DIR")).warnings).toEqual([{ addon: "asks", message: expect.stringContaining("API") }]);
   });
 
-  it("is not blamed for the oldest revision, once its own has expired", async () => {
+  it("keeps its own revision when those of the set have expired", async () => {
     const { root, run } = await cluster();
     for (const value of ["2", "3", "4", "5", "6", "7"]) {
       writeFiles(root, { "UP.YAML": labelled("web", value) });
       await run("apply -R -f DIR --revisions 2");
     }
 
-    expect((await run("history cni")).out).toMatch(/^3 .* the oldest stored revision\n$/m);
+    expect((await run("history cni")).out).toMatch(/^1 .* active .* first revision\n$/m);
   });
 
   it("is not called removed while its file is invalid", async () => {

@@ -38,10 +38,11 @@ async function site() {
 
 describe("a folder that becomes a package", { timeout: 60_000 }, () => {
   it("stays paused", async () => {
-    const { run, apply, live } = await site();
+    const { root, run, apply, live } = await site();
     await run("pause site");
 
-    await apply({ ...AS_PACKAGE, ...page("2") });
+    writeFiles(root, { ...AS_PACKAGE, ...page("2") });
+    expect(await run("apply -R -f DIR")).toMatchObject({ code: 1, out: expect.stringContaining("keelson unpause") });
     expect(await live()).toBe("page=1");
 
     await run("unpause site");
@@ -60,7 +61,7 @@ describe("a folder that becomes a package", { timeout: 60_000 }, () => {
     expect(await live()).toBe("page=1");
   });
 
-  it.skipIf(LACKS_PROGRAMS)("runs no hook while it is pinned under its former name", async () => {
+  it.skipIf(LACKS_PROGRAMS)("runs no hook while it is pinned to its plain version", async () => {
     const { run, apply, live, wait } = await site();
     const chart = (v: string): Files => {
       const template = configMap("page", v) + configMap("hook", v, "helm.sh/hook: pre-upgrade");
@@ -71,7 +72,7 @@ describe("a folder that becomes a package", { timeout: 60_000 }, () => {
       };
     };
     await apply(chart("1"));
-    expect((await run("rollback site 2 --yes")).out).toContain("site/ is pinned");
+    expect((await run("rollback site 2 --yes")).out).toContain("site is pinned");
     await apply();
 
     expect([await wait(chart("2")), await live()]).toEqual([0, "page=1"]);

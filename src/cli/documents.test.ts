@@ -65,9 +65,9 @@ describe("documentation", () => {
     const written = sources.flatMap((path) =>
       [...read(path).matchAll(/"(keelson\.dev\/[a-z-]+)"/g)].map(([, name]) => name),
     );
-    const listed = [...read("docs/reference/annotations.md").matchAll(/^\| `(keelson\.dev\/[a-z-]+)`/gm)].map(
-      ([, name]) => name,
-    );
+    const page = read("docs/reference/annotations.md");
+    const converted = /^The \[conversion\].*?\n\n/ms.exec(page)![0].matchAll(/`(keelson\.dev\/[a-z-]+)`/g);
+    const listed = [...page.matchAll(/^\| `(keelson\.dev\/[a-z-]+)`/gm), ...converted].map(([, name]) => name);
 
     expect([...new Set(listed)].sort()).toEqual([...new Set(written)].sort());
   });

@@ -42,6 +42,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart in EnsureExists mode", { timeout: 60_00
 
     writeFiles(root, db("one"));
 
-    expect((await json("plan DIR")).packages).toMatchObject([{ action: "migrate", hooks: [] }]);
+    const { steps, packages } = await json("plan DIR");
+    expect([steps, packages]).toEqual([[], undefined]);
   });
 });

@@ -87,8 +87,7 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
 
       expect((await run("prune db")).out).toContain("may need its generated values");
 
-      writeFiles(root, db(volume, ON));
-      expect((await run("apply -R -f DIR")).out).toContain("keelson adopt helm/db");
+      await apply(db(volume, ON));
       expect(await password()).toBe(before);
     });
 

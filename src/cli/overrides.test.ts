@@ -225,7 +225,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
     expect(out).not.toContain("Job");
   });
 
-  it("whose pre hook runs declares an object again as soon as it is enabled", async () => {
+  it("whose pre hook runs creates an enabled object only with that upgrade", async () => {
     const hook = `{${JOB}, metadata: {name: hangs, annotations: {helm.sh/hook: pre-upgrade}}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}}\n`;
     const off = disabling("apiVersion: v1, kind: ConfigMap", "app");
     const { root, run, write } = await inProd({ ...db("one"), "db/chart/templates/hook.yaml": hook, [OFF]: off });
@@ -234,7 +234,10 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", { timeout: 60_000 }, () => {
 
     rmSync(join(root, OFF));
 
-    expect((await run("apply DIR --timeout 1s")).out).toMatch(/ConfigMap default\/app +paused until/);
+    expect((await run("apply DIR --timeout 1s")).out).toMatch(
+      /still waiting for the pre-upgrade hook.*Done: \d unchanged/s,
+    );
+    expect((await run("plan DIR")).out).toMatch(/create +ConfigMap default\/app/);
   });
 
   it.each([
@@ -311,12 +314,11 @@ it.each([
     }
     write({ [patch]: map("app", "hotfix") });
     await run("apply DIR");
-    expect(await data("app")).toEqual({ v: "hotfix" });
+    expect(await data("app")).toEqual({ v: expected });
 
-    rmSync(join(root, patch));
     write({ "db/a.yaml": map("db", "two") });
     await run("apply DIR");
-    expect(await data("app")).toEqual({ v: "two" });
+    expect(await data("app")).toEqual({ v: "hotfix" });
   },
   60_000,
 );

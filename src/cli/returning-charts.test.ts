@@ -22,8 +22,8 @@ const db = (v: string, namespace = "default"): Files => ({
 });
 
 describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () => {
-  it("after a rollback and an uninstall, is accepted only in the version that ran last", async () => {
-    const { root, apply, run, json, client } = await cluster();
+  it("after a rollback and an uninstall, keeps the password of its volume in any version", async () => {
+    const { root, apply, run, client } = await cluster();
     const password = async (): Promise<string> =>
       JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/secrets/db")).body).data.password;
     await apply(db("one"));
@@ -35,10 +35,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     await run("resume db");
     await apply();
 
-    writeFiles(root, db("two"));
-    expect((await json("plan DIR")).steps).toMatchObject([{ action: "keep" }, { action: "keep" }]);
-    expect((await run("apply -R -f DIR")).out).toContain("its input has changed since");
-    await apply(db("one"));
+    await apply(db("two"));
 
     expect(await password()).toBe(before);
   });
@@ -88,7 +85,7 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     ]);
   });
 
-  it("cannot go to a revision in which only its CRDs were applied", async () => {
+  it("has no version in which only its CRDs were applied", async () => {
     const { root, apply, run, json } = await cluster();
     const crd = `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: as.example.test},
  spec: {group: example.test, scope: Cluster, names: {kind: A, plural: as}, versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}`;
@@ -96,17 +93,16 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     writeFiles(root, { ...db("one"), "db/chart/crds/a.yaml": crd });
     writeFiles(root, { [failing]: configMap("not_a_name", "1", "helm.sh/hook: pre-install") });
     await run("apply -R -f DIR");
-    const [{ revision }] = (await json("history db")).revisions;
     rmSync(join(root, failing));
     await apply();
 
-    for (const flag of ["--dry-run", "--yes"])
-      expect((await run(`rollback db ${revision} ${flag}`)).err).toContain("db was not installed yet");
+    expect((await json("history db")).revisions).toHaveLength(1);
+    expect((await run("rollback db --yes")).err).toContain("no earlier version");
   });
 
   it.each([
     { after: "mode: Unmanaged", hooks: [] },
-    { after: "an uninstall", hooks: ["pre-install ConfigMap pre-install"] },
+    { after: "an uninstall", hooks: [] },
   ])("by a rollback after $after, runs the hooks $hooks when it is resumed", async ({ after, hooks }) => {
     const { root, apply, run, json } = await cluster();
     const files = { ...db("one"), "db/chart/templates/all.yaml": `${configMap("a", "1")}${HOOKS.join("")}` };

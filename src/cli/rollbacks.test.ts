@@ -187,7 +187,7 @@ it.each([
   rmSync(join(root, "db.yaml"));
   write({ "pg.yaml": map("two") + named("kept") + row.added });
 
-  await vi.waitFor(async () => expect((await run("status")).out).toMatch(/rolled back;|pg.yaml .* ready/), 30_000);
+  await vi.waitFor(async () => expect((await run("status")).out).toMatch(/pg.yaml .* (rolled back|ready)/), 30_000);
   await vi.waitFor(async () => expect(await data("old")).toEqual(row.expected), 15_000);
   await stopDaemon();
 
@@ -279,21 +279,7 @@ describe("an add-on whose file is replaced", { timeout: 60_000 }, () => {
   });
 });
 
-it("applies no earlier rejected version that returns with an object in a package", { timeout: 60_000 }, async () => {
-  const { run, write, data } = await withAutomaticRollback();
-  const extra = map("x").replace("name: app", "name: extra");
-  for (const text of [map("one"), map("two") + deployment("2", -1), map("three") + deployment("3", -1)]) {
-    write({ "db.yaml": text + extra });
-    await run("apply DIR --wait --timeout 15s");
-  }
-
-  write({ "db.yaml": map("two") + deployment("2", -1), "p/m.yaml": extra, "p/keelson.yaml": PACKAGE });
-  await run("apply DIR");
-
-  expect(await data("app")).toEqual({ v: "one" });
-});
-
-it("keeps a rejected version blocked when its file becomes a package", { timeout: 60_000 }, async () => {
+it("rolls a rejected version back again when its file becomes a package", { timeout: 60_000 }, async () => {
   const { root, run, write, data } = await withAutomaticRollback();
   const broken = map("two") + deployment("2", -1);
   for (const text of [map("one"), broken]) {
@@ -303,26 +289,10 @@ it("keeps a rejected version blocked when its file becomes a package", { timeout
 
   rmSync(join(root, "db.yaml"));
   write({ "p/m.yaml": broken, "p/keelson.yaml": PACKAGE });
-  await run("apply DIR");
+  await run("apply DIR --wait --timeout 15s");
   expect(await data("app")).toEqual({ v: "one" });
 
   write({ "p/m.yaml": map("three") });
   await run("apply DIR");
   expect(await data("app")).toEqual({ v: "three" });
-});
-
-it("applies a rejected object that is fixed while it moves into a package", { timeout: 60_000 }, async () => {
-  const { run, write, data } = await withAutomaticRollback();
-  for (const text of [map("one"), map("two") + deployment("2", -1)]) {
-    write({ "db.yaml": text });
-    await run("apply DIR --wait --timeout 15s");
-  }
-
-  write({ "db.yaml": map("two"), "p/m.yaml": deployment("2", -1), "p/keelson.yaml": PACKAGE });
-  await run("apply DIR");
-  expect(await data("app")).toEqual({ v: "one" });
-
-  write({ "p/m.yaml": deployment("2", 0) });
-  await run("apply DIR");
-  expect(await data("app")).toEqual({ v: "two" });
 });

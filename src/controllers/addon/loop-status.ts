@@ -1,6 +1,7 @@
 import type { Clock } from "../../async/index.ts";
 import { overridesName } from "../../history/index.ts";
 import { digestOf } from "../../object/index.ts";
+import { hasAcceptedFiles } from "./core/index.ts";
 import type { SetView } from "./cycle/view.ts";
 import { resumeCommand } from "./cycle/why.ts";
 import type { SetParts } from "./parts.ts";
@@ -103,7 +104,19 @@ export function errorsOf(parts: SetParts, stages: Stages = stagesOf(parts)): rea
         `the control entry ${message}: correct or remove it in ConfigMap ${SYSTEM_NAMESPACE}/${names.controlConfigMap}`,
     );
   const own = [cycle.error, applySet?.problem, pipeline.stored.error].flatMap((error) => error ?? []);
-  return [...new Set([...own, ...decided, ...strayPins(cycle), ...others])];
+  return [...new Set([...own, ...decided, ...strayPins(cycle), ...hiddenPackages(parts), ...others])];
+}
+
+/** The errors of packages whose folder cannot be seen, so that they have no file at which to report them. */
+function hiddenPackages({ cycle, packages }: SetParts): readonly string[] {
+  return [...cycle.state.addons].flatMap(([name, { source }]) =>
+    source?.error === undefined ||
+    source.plain !== undefined ||
+    packages.offers.has(name) ||
+    !hasAcceptedFiles(cycle.situation)
+      ? []
+      : `package ${name}: ${source.error}`,
+  );
 }
 
 /** The pins of add-ons that the state does not have. */

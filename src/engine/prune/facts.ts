@@ -154,7 +154,7 @@ export interface BatchRule extends RuleRow {
 export function removedOf(live: LiveRecord, facts: Pick<PruneFacts, "inventory" | "source" | "policies">): Removed {
   const entry = facts.inventory.of(live.key);
   const origin = facts.policies?.originOf?.(live.key);
-  const file = origin?.file ?? entry.file ?? facts.source?.fileOf?.(live.ref);
+  const file = origin?.file ?? entry.files[0] ?? facts.source?.fileOf?.(live.ref);
   const addon = origin?.addon ?? live.package ?? (file === undefined ? undefined : addonOfFile(file));
   return { live, entry, file, addon, change: origin?.change, policy: facts.policies?.of(addon) ?? {} };
 }

@@ -200,7 +200,7 @@ describe("the file that an object was removed from, and when", () => {
     tracker.advance(desiredSet([b]), 1_234);
     tracker.advance(desiredSet([b]), 5_000);
 
-    expect(tracker.of(KEY)).toMatchObject({ file: "a.yaml", sinceMs: 1_234 });
+    expect(tracker.of(KEY)).toMatchObject({ files: ["a.yaml"], sinceMs: 1_234 });
   });
 
   it("is unknown, since the first snapshot, for an object that was removed before this process", () => {
@@ -209,7 +209,7 @@ describe("the file that an object was removed from, and when", () => {
     tracker.advance(desiredSet([b]), 500);
     tracker.advance(desiredSet([b]), 900);
 
-    expect(tracker.of(KEY).file).toBeUndefined();
+    expect(tracker.of(KEY).files).toEqual([]);
     expect(tracker.of(KEY).sinceMs).toBe(500);
   });
 });

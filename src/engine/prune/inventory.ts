@@ -1,10 +1,17 @@
+import { addonOfFile } from "../../manifest/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 
 /** What Keelson remembers about an object that the source no longer declares. */
 export interface InventoryEntry {
-  /** The file that last declared the object, if this process has seen that. */
-  readonly file?: string | undefined;
+  /** The files that declared the object just before its removal. Empty unless this process has seen that. */
+  readonly files: readonly string[];
+  /** @deprecated Only {@link Inventory.addonOf} reads it. */
+  readonly addon?: string | undefined;
+  /** @deprecated The engine neither reads nor writes it. */
+  readonly set?: number | undefined;
+  /** @deprecated The engine does not read it. */
+  readonly changes: readonly number[];
   /** The monotonic time, in milliseconds, of the first snapshot without the object. */
   readonly sinceMs: number;
   /** Source problems that already existed when the object was last declared, and so cannot be the reason it is missing. */
@@ -59,6 +66,10 @@ export interface InventoryOptions {
   readonly isInitialSearch?: boolean;
 }
 
+/** Where an object was last declared. */
+type Origin = Pick<InventoryEntry, "files" | "set">;
+
+const UNKNOWN = { files: [], changes: [] } as const;
 const LONG_AGO = Number.NEGATIVE_INFINITY;
 const NO_PROBLEMS: ReadonlySet<string> = new Set();
 
@@ -93,7 +104,13 @@ export class Inventory {
     this.#initialBroken = this.#broken;
     this.#wasEmpty = state?.wasEmpty ?? false;
     for (const { key, knownBroken, isLeftOver = isInitialSearch, ...flags } of state?.missing ?? []) {
-      this.#entries.set(key, { ...flags, knownBroken: new Set(knownBroken), isLeftOver, sinceMs: LONG_AGO });
+      this.#entries.set(key, {
+        ...UNKNOWN,
+        ...flags,
+        knownBroken: new Set(knownBroken),
+        isLeftOver,
+        sinceMs: LONG_AGO,
+      });
       if (flags.needsConfirmation === true) this.#inherited.add(key);
     }
     return this;
@@ -125,7 +142,7 @@ export class Inventory {
     if (previous === undefined) this.#startedMs = now;
     const since = { sinceMs: now, sinceEmpty: false, isLeftOver: false, knownBroken: this.#broken };
     for (const [key, { origin }] of previous?.objects ?? [])
-      if (!desired.objects.has(key)) this.#entries.set(key, { file: origin.file, ...since });
+      if (!desired.objects.has(key)) this.#entries.set(key, { ...UNKNOWN, files: [origin.file], ...since });
     for (const key of this.#entries.keys()) {
       if (!desired.objects.has(key)) continue;
       this.#entries.delete(key);
@@ -165,6 +182,7 @@ export class Inventory {
   of(key: string): InventoryEntry {
     return (
       this.#entries.get(key) ?? {
+        ...UNKNOWN,
         knownBroken: this.#initialBroken,
         sinceEmpty: this.#wasEmpty,
         sinceMs: this.#startedMs,
@@ -239,5 +257,36 @@ export class Inventory {
   /** The keys of the objects that are known to be removed. They need not be in the cluster any more. */
   keys(): readonly string[] {
     return [...this.#entries.keys()];
+  }
+
+  /** @deprecated Use `Engine.addonOf`. */
+  addonOf(key: string): string | undefined {
+    const { files, addon } = this.of(key);
+    return files[0] === undefined ? addon : addonOfFile(files[0]);
+  }
+
+  /** @deprecated Use {@link note}. */
+  setAddon(keys: readonly string[], addon: string): void {
+    for (const key of keys) if (this.#desired?.objects.has(key) !== true) this.note(key, { addon });
+  }
+
+  /** @deprecated Use {@link note}. */
+  setOrigin(key: string, origin: Origin): void {
+    this.note(key, origin);
+  }
+
+  /** @deprecated Use {@link note}. */
+  setOrigins(origins: ReadonlyMap<string, Origin>): void {
+    for (const [key, origin] of origins) this.note(key, origin);
+  }
+
+  /** @deprecated Use {@link note}. */
+  setChanges(changes: ReadonlyMap<string, readonly number[]>): void {
+    for (const key of new Set([...this.keys(), ...changes.keys()])) this.note(key, { changes: changes.get(key) ?? [] });
+  }
+
+  /** @deprecated Use {@link keys} and {@link of}. */
+  withOrigin(): readonly string[] {
+    return this.keys().filter((key) => this.of(key).files.length > 0);
   }
 }

@@ -268,7 +268,8 @@ async function preview(loop: AddonLoop, { clock, ...term }: Term & { readonly cl
   await advance();
   await untilSettled(loop.parts, advance, { clock, signal: term.signal });
   confirmations.follow();
-  if (cycle.control.confirmation === undefined) return;
+  // An uninstall begins only once the prune rules have judged the package's objects.
+  if (cycle.control.confirmation === undefined && engine.plan().waiting.length === 0) return;
   cycle.invalidate();
   await advance();
 }

@@ -20,7 +20,7 @@ export { confirmationOf, type Verdict, verdictsOn } from "./removal.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
 export { isRefused, rollbackTarget } from "./rollback.ts";
 export type { ClusterView, Files, HookJob, Leader, Named, NodeEntry, Requests, Situation } from "./situation.ts";
-export { isFrozen, named, pinOf } from "./situation.ts";
+export { isFrozen, isObjectPaused, named, pinOf } from "./situation.ts";
 export {
   type Addon,
   type Attempt,

@@ -44,7 +44,11 @@ const CONFIRMABLE: readonly Rule[] = [
 ];
 
 /** The first rule that keeps an object, and that no confirmation has overridden. */
-export function verdictOn(situation: Situation, key: ObjectKey, survey = new Survey(situation)): Verdict | undefined {
+export function verdictOn(
+  situation: Situation,
+  key: ObjectKey,
+  survey: Survey = new Survey(situation),
+): Verdict | undefined {
   return verdictsOf(survey, key, isConfirmed(situation, key) ? FIRM : [...FIRM, ...CONFIRMABLE])[0];
 }
 

@@ -153,7 +153,11 @@ export function isFrozen({ requests }: Situation, name: AddonName): boolean {
 }
 
 /** Whether the object is paused by itself, or through the file of a manifest. */
-export function isObjectPaused({ requests }: Situation, key: ObjectKey, member: Member | undefined): boolean {
+export function isObjectPaused(
+  { requests }: Pick<Situation, "requests">,
+  key: ObjectKey,
+  member: Member | undefined,
+): boolean {
   return requests.pausedObjects.has(key) || (member !== undefined && requests.pausedFiles.has(member.file));
 }
 

@@ -86,9 +86,10 @@ describe("the keeper of the state", () => {
   it("stores nothing of an imported state until its conversion has succeeded", async () => {
     const finish = vi.fn<Conversion["finish"]>(async (save) => void (await save(stateOf(1))));
     const { keeper, store } = await loaded(undefined, { state: stateOf(1), finish });
-    finish.mockRejectedValueOnce(FORBIDDEN);
+    const unfenced = new KeelsonError("Refused", "cannot keep earlier releases from changing add-ons");
+    finish.mockRejectedValueOnce(unfenced);
 
-    await expect(keeper.save(stateOf(2), signal)).rejects.toBe(FORBIDDEN);
+    await expect(keeper.save(stateOf(2), signal)).rejects.toBe(unfenced);
     await keeper.repair(signal);
     expect([keeper.isImported, keeper.isUnstored, keeper.state]).toEqual([true, false, stateOf(1)]);
 

@@ -7,7 +7,10 @@ import { Bodies } from "../stored/index.ts";
 import { FilesBuilder, type Reading } from "./files.ts";
 
 /** The text of a ConfigMap that Keelson reconciles. */
-export function objectText(name: string, { value = "1", mode = "Reconcile", annotations = {} } = {}): string {
+export function objectText(
+  name: string,
+  { value = "1", mode = "Reconcile", annotations = {} }: { value?: string; mode?: string; annotations?: object } = {},
+): string {
   const metadata = { name, labels: { "addonmanager.kubernetes.io/mode": mode }, annotations };
   return `---\n${JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { value } })}\n`;
 }

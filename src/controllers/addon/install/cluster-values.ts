@@ -13,6 +13,8 @@ import {
 } from "../../../object/index.ts";
 import type { FoundPackage, OptionalValues, ValuesObject, ValuesReference } from "../../../source/index.ts";
 import { referencesOf, withClusterValues } from "../../../source/index.ts";
+import { isObjectPaused } from "../core/index.ts";
+import { requestsOf } from "../cycle/requests.ts";
 import { SYSTEM_NAMESPACE } from "../state/identity.ts";
 import { identified } from "./inputs.ts";
 import type { PackagesPorts } from "./ports.ts";
@@ -99,9 +101,10 @@ export class ClusterValues {
 
   /** The manifest that Keelson applies to an object: that of the files, unless a rollback has replaced it or it is paused. */
   #declared(reference: ValuesReference): ManifestObject | undefined {
-    const [{ view }, key] = [this.#ports, keyOf(reference)];
-    if (view.rowOf(key)?.decision.kind === "paused") return undefined;
-    const item = view.state.inventory.get(key);
+    const [{ view, clock }, key] = [this.#ports, keyOf(reference)];
+    const [item, requests] = [view.state.inventory.get(key), requestsOf(view.control, clock.now())];
+    if (requests.pausedAddons.has(item?.addon ?? "") || isObjectPaused({ requests }, key, item?.member))
+      return undefined;
     const isRolledBack = view.state.addons.get(item?.addon ?? "")?.history.at(-1)?.restores !== undefined;
     if (isRolledBack) return item?.removal === undefined ? view.bodies.get(item?.member) : undefined;
     const offered = view.offered.objects.get(key);

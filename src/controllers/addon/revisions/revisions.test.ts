@@ -127,7 +127,7 @@ it("a rollback and its resume are causes, but an edit after the resume is its ow
   ).toEqual([rollback, "resume of a.yaml by alice", rollback, "a.yaml changed"]);
 });
 
-it("an add-on keeps five versions however often another changes, and their revisions are incomplete", () => {
+it("an add-on keeps five versions before its active one however often another changes, and their revisions are incomplete", () => {
   const { set, apply, revisions } = fixture(3);
 
   for (let at = 1; at <= 7; at++) apply({ "a.yaml": { a: `${at}` }, "b.yaml": { b: "0" } });
@@ -138,10 +138,10 @@ it("an add-on keeps five versions however often another changes, and their revis
       .list()
       .map(({ revision }) => revision),
   ).toEqual([14, 15, 16]);
-  expect(set.state.addons.get("a.yaml")?.history.map(({ revision }) => revision)).toEqual([3, 4, 5, 6, 7]);
+  expect(set.state.addons.get("a.yaml")?.history.map(({ revision }) => revision)).toEqual([2, 3, 4, 5, 6, 7]);
   expect(revisions().summary(3).incomplete).toEqual(["b.yaml"]);
   expect(revisions().summary(3, "a.yaml").incomplete).toBeUndefined();
-  expect(() => revisions().summary(2)).toThrow("revision 2 does not exist: the stored revisions are 3, 4");
+  expect(() => revisions().summary(1)).toThrow("revision 1 does not exist: the stored revisions are 2, 3");
 });
 
 it("a failure is the result of the newest revision until its version is applied, and success costs no update", () => {

@@ -22,7 +22,7 @@ import { memberFor } from "./members.ts";
 export function renderedOf(
   render: Render,
   keyOf: (manifest: ManifestObject) => string,
-  isUpgrade = render.isUpgrade === true,
+  isUpgrade: boolean = render.isUpgrade === true,
 ): Rendered {
   const { objects, hooks, generated: _, inherited, ...details } = render;
   const count = (phase: HookPhase): number =>
