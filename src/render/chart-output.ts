@@ -1,4 +1,5 @@
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { KeelsonError } from "../errors/index.ts";
@@ -58,8 +59,8 @@ export class ChartOutput {
     return [...objects.values()].flat();
   }
 
-  clear(): void {
-    rmSync(this.#folder, { recursive: true, force: true });
+  async clear(): Promise<void> {
+    await rm(this.#folder, { recursive: true, force: true });
     mkdirSync(this.#folder);
   }
 

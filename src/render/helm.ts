@@ -112,7 +112,7 @@ export async function renderChart(
   const output = new ChartOutput(origin, { descriptor: found.descriptor, previous }, workspace);
   let looksUp = false;
   const run = async (crds: PromisedCrds): Promise<readonly ManifestObject[]> => {
-    output.clear();
+    await output.clear();
     if (client === undefined) await workspace.run("helm", args);
     else {
       // Skip Helm's OpenAPI validation: the API server validates each object when it is applied.

@@ -1,4 +1,4 @@
-import { rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { lstat, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -35,6 +35,7 @@ interface WorkspaceSettings extends RenderSettings {
 const PREFIX = ".keelson-workspace-";
 /** A render folder older than this was left behind by a killed process, because no render takes that long. */
 const ABANDONED_MS = 10 * 60_000;
+const REMOVAL_ATTEMPTS = 100;
 const INHERITED = /^(?:PATH|SSL_CERT_(?:FILE|DIR)|(?:HTTPS?|NO)_PROXY)$/i;
 
 /** A private temporary folder for one render. Also runs Helm and kustomize in that folder. */
@@ -100,15 +101,23 @@ export async function withWorkspace<T>(
       `rendering needs a writable temporary folder: set TMPDIR (${messageOf(error)})`,
     );
   });
-  const onExit = (): void => rmSync(root, { recursive: true, force: true });
+  const onExit = (): void => removeNow(root);
   process.once("exit", onExit);
   try {
     return await work(new Workspace(root, settings, signal));
   } finally {
-    onExit();
+    // Keep the listener until the folder is gone, because the process may exit during the removal.
+    await rm(root, { recursive: true, force: true }).catch(onExit);
     process.off("exit", onExit);
     await removeAbandoned(parent);
   }
+}
+
+/** Removes a folder and blocks until it is gone. */
+function removeNow(folder: string): void {
+  // Check the result: an asynchronous removal may still be running, and `force` hides an error about a vanished file.
+  for (let attempt = 0; attempt < REMOVAL_ATTEMPTS && existsSync(folder); attempt += 1)
+    rmSync(folder, { recursive: true, force: true });
 }
 
 async function removeAbandoned(parent: string): Promise<void> {
