@@ -1,4 +1,5 @@
 import { describe, expect, test } from "vitest";
+import { AGGREGATED_ACCEPT } from "./discovery-documents.ts";
 import { clientFor, type Received, respond, startServer, status, type TestServer } from "./test-server.case.ts";
 
 const aggregatedType = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
@@ -153,6 +154,42 @@ describe("aggregated discovery", () => {
       '"e"',
       '"e"',
     ]);
+  });
+
+  test("an invalidation of the groups does not reload the core group, unless that is due anyway", async () => {
+    const server = await startAggregated(() => groups(apps));
+    const { discovery } = clientFor(server.url);
+    const reloaded = async (...scopes: ("groups" | undefined)[]) => {
+      const before = server.requests.length;
+      for (const scope of scopes) discovery.invalidate(scope);
+      expect(await discovery.all()).toHaveLength(6);
+      return server.requests
+        .slice(before)
+        .map(({ path }) => path)
+        .sort();
+    };
+
+    expect(await reloaded("groups")).toEqual(["/api", "/apis"]);
+    expect(await reloaded("groups")).toEqual(["/apis"]);
+    expect(await reloaded(undefined, "groups")).toEqual(["/api", "/apis"]);
+  });
+
+  test("shares the server's current documents with a program that accepts the same format", async () => {
+    let served = groups();
+    const server = await startAggregated(() => served);
+    const { discovery } = clientFor(server.url);
+    await discovery.all();
+    served = groups(apps);
+
+    const documents = await discovery.documents?.(AGGREGATED_ACCEPT);
+
+    expect(Object.fromEntries(documents ?? [])).toEqual({
+      "/api": { status: 200, contentType: aggregatedType, body: JSON.stringify(core) },
+      "/apis": { status: 200, contentType: aggregatedType, body: JSON.stringify(served) },
+    });
+    expect(await discovery.preferred(deployment)).toMatchObject({ kind: "Deployment" });
+    expect(await discovery.documents?.("application/json")).toEqual(new Map());
+    expect(server.requests.length).toBe(3);
   });
 
   test("a stale group is named, and keeps the kinds that it had", async () => {

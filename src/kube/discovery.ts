@@ -10,7 +10,7 @@ import {
   parseResourceList,
   type ServedVersion,
 } from "./discovery-documents.ts";
-import type { Discovery } from "./kube-client.ts";
+import type { Discovery, RawResponse } from "./kube-client.ts";
 import { parseResponse } from "./object-of.ts";
 import type { Requester } from "./requester.ts";
 import type { ApiResource } from "./resource.ts";
@@ -20,16 +20,20 @@ interface Snapshot {
   /** The resources for each group-kind, with the server's preferred version first. */
   readonly byGroupKind: ReadonlyMap<string, readonly ApiResource[]>;
   readonly unavailableGroups: readonly string[];
+  /** The responses of aggregated discovery, by path. */
+  readonly documents: ReadonlyMap<string, RawResponse>;
 }
 
 /** The last response for `/api` or `/apis`. */
 interface RootAnswer {
+  readonly root: Root;
   readonly etag: string | undefined;
+  /** Undefined unless the response is aggregated discovery. */
+  readonly document: RawResponse | undefined;
   readonly versions: readonly ServedVersion[];
 }
 
-const ROOTS = ["/api", "/apis"] as const;
-type Root = (typeof ROOTS)[number];
+type Root = "/api" | "/apis";
 
 /** Discovery that caches its result until it is invalidated. */
 export class CachedDiscovery implements Discovery {
@@ -37,6 +41,8 @@ export class CachedDiscovery implements Discovery {
   readonly #answers: Map<Root, RootAnswer> = new Map();
   #loaded: Snapshot | undefined;
   #loading: Promise<Snapshot> | undefined;
+  /** The response for `/api`, if it is still valid. */
+  #core: RootAnswer | undefined;
   /** The groups that are currently unavailable. */
   #unavailable: readonly string[] = [];
 
@@ -64,7 +70,16 @@ export class CachedDiscovery implements Discovery {
     return this.#unavailable;
   }
 
-  invalidate(): void {
+  async documents(accept: string, signal?: AbortSignal): Promise<ReadonlyMap<string, RawResponse>> {
+    const known = this.#answers.get("/apis");
+    // Without aggregated discovery, a reload would request every group, and the other program would then do so again.
+    if (accept !== AGGREGATED_ACCEPT || (known !== undefined && known.document === undefined)) return new Map();
+    this.invalidate("groups");
+    return (await this.#snapshot(signal)).documents;
+  }
+
+  invalidate(scope?: "groups"): void {
+    if (scope === undefined) this.#core = undefined;
     this.#loaded = undefined;
     // Forget any load in flight, so that later callers start a new load. The load in flight may have started before the
     // server's resources changed.
@@ -83,38 +98,48 @@ export class CachedDiscovery implements Discovery {
   }
 
   #load(): Promise<Snapshot> {
-    const loading = Promise.all(ROOTS.map((root) => this.#loadRoot(root)))
-      .then((served) => snapshotOf(served.flat()))
-      .then(
-        (snapshot) => {
-          if (this.#loading !== loading) return snapshot;
-          this.#loaded = snapshot;
-          this.#unavailable = snapshot.unavailableGroups;
-          this.#loading = undefined;
-          return snapshot;
-        },
-        (error: unknown) => {
-          if (this.#loading === loading) this.#loading = undefined;
-          throw error;
-        },
-      );
+    const loading: Promise<Snapshot> = Promise.all([
+      this.#core ?? this.#loadRoot("/api"),
+      this.#loadRoot("/apis"),
+    ]).then(
+      ([core, groups]) => {
+        const snapshot = snapshotOf([core, groups]);
+        if (this.#loading !== loading) return snapshot;
+        this.#core = core.versions.some(({ isStale }) => isStale) ? undefined : core;
+        this.#loaded = snapshot;
+        this.#unavailable = snapshot.unavailableGroups;
+        this.#loading = undefined;
+        return snapshot;
+      },
+      (error: unknown) => {
+        if (this.#loading === loading) this.#loading = undefined;
+        throw error;
+      },
+    );
     return loading;
   }
 
-  async #loadRoot(root: Root): Promise<readonly ServedVersion[]> {
+  async #loadRoot(root: Root): Promise<RootAnswer> {
     const known = this.#answers.get(root);
     const answer = await this.#get(root, {
       accept: AGGREGATED_ACCEPT,
       ...(known?.etag !== undefined && { "if-none-match": known.etag }),
     });
-    if (answer.status === 304 && known !== undefined) return known.versions;
+    if (answer.status === 304 && known !== undefined) return known;
     const document = parseResponse(answer.text, root);
-    const isWhole = isAggregated(answer.headers["content-type"]);
+    const contentType = answer.headers["content-type"] ?? "";
+    const isWhole = isAggregated(contentType);
     const fresh = isWhole ? parseAggregated(document) : await this.#loadEach(parseGroupList(document));
     const before = new Map(known?.versions.map((served) => [apiVersionOf(served), served]));
     const versions = fresh.map((served) => keepKnown(served, before.get(apiVersionOf(served))));
-    this.#answers.set(root, { etag: isWhole ? answer.headers.etag : undefined, versions });
-    return versions;
+    const loaded = {
+      root,
+      etag: isWhole ? answer.headers.etag : undefined,
+      document: isWhole ? { status: answer.status, contentType, body: answer.text } : undefined,
+      versions,
+    };
+    this.#answers.set(root, loaded);
+    return loaded;
   }
 
   /**
@@ -172,7 +197,8 @@ function keepKnown(served: ServedVersion, before: ServedVersion | undefined): Se
   return isSame ? { ...served, resources: before.resources } : served;
 }
 
-function snapshotOf(served: readonly ServedVersion[]): Snapshot {
+function snapshotOf(answers: readonly RootAnswer[]): Snapshot {
+  const served = answers.flatMap(({ versions }) => versions);
   const byGroupKind = new Map<string, ApiResource[]>();
   for (const resource of served.flatMap(({ resources }) => resources)) {
     const key = groupKindKey(resource);
@@ -182,5 +208,6 @@ function snapshotOf(served: readonly ServedVersion[]): Snapshot {
     byGroupKind.set(key, versions);
   }
   const stale = served.filter(({ isStale }) => isStale).map(({ group }) => group);
-  return { byGroupKind, unavailableGroups: [...new Set(stale)] };
+  const documents = new Map(answers.flatMap(({ root, document }) => (document ? [[root, document] as const] : [])));
+  return { byGroupKind, unavailableGroups: [...new Set(stale)], documents };
 }

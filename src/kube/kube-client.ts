@@ -19,8 +19,14 @@ export interface Discovery {
   unavailableGroups(): readonly string[];
   /**
    * Makes the next call query the server again. If nothing has changed, the reload costs only two requests that return 304.
+   * With `groups`, the core group is not reloaded: no CRD or APIService can change it.
    */
-  invalidate(): void;
+  invalidate(scope?: "groups"): void;
+  /**
+   * Reloads the API groups, and returns the server's responses by path (`/api` and `/apis`), to pass on to another program.
+   * Empty if that program's `accept` header differs from this client's, or if the server has no aggregated discovery.
+   */
+  documents?(accept: string, signal?: AbortSignal): Promise<ReadonlyMap<string, RawResponse>>;
 }
 
 export interface RequestOptions {

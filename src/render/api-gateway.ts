@@ -2,14 +2,15 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import { isKeelsonError, messageOf } from "../errors/index.ts";
-import type { KubeClient, RawResponse } from "../kube/index.ts";
+import type { RawResponse } from "../kube/index.ts";
 import { fieldOf } from "../object/index.ts";
+import { HelmReads, type RenderClient } from "./helm-reads.ts";
 import type { PromisedCrds } from "./promised-crds.ts";
 import type { Workspace } from "./workspace.ts";
 
 /** The cluster as Helm sees it through the gateway, the read-only proxy that {@link withApiGateway} serves. */
 interface ClusterView {
-  readonly client: Pick<KubeClient, "raw">;
+  readonly client: RenderClient;
   readonly crds?: PromisedCrds;
   /** Called when Helm reads objects from the cluster, which happens only if the chart calls `lookup`. */
   readonly onLookup?: () => void;
@@ -33,9 +34,10 @@ export async function withApiGateway<T>(
   // client-go sends no token over plain HTTP.
   const prefix = `/${randomBytes(24).toString("hex")}`;
   workspace.secrets.addValues(prefix);
+  const reads = new HelmReads(view.client, workspace.signal);
   const forward = async ({ method, url = "", headers }: IncomingMessage): Promise<RawResponse> => {
     if (method !== "GET" || !url.startsWith(`${prefix}/`)) return failure(403, "a render may only read");
-    return read(url.slice(prefix.length), headers.accept ?? "", { ...view, workspace });
+    return read(url.slice(prefix.length), headers.accept ?? "", { ...view, reads, workspace });
   };
   const server = createServer(async (request, response) => {
     const { status, contentType, body } = await forward(request);
@@ -63,12 +65,12 @@ async function read(
   url: string,
   accepted: string,
   {
-    client,
+    reads,
     crds,
     onLookup,
     mapLookup,
-    workspace: { signal, secrets },
-  }: ClusterView & { readonly workspace: Workspace },
+    workspace: { secrets },
+  }: ClusterView & { readonly reads: HelmReads; readonly workspace: Workspace },
 ): Promise<RawResponse> {
   const accept =
     accepted
@@ -80,7 +82,7 @@ async function read(
   if (isLookup) onLookup?.();
   const promised = (body?: string): string | undefined => JSON.stringify(crds?.respond(path, body));
   try {
-    const response = await client.raw("GET", url, { headers: { accept }, signal, once: true });
+    const response = await reads.get(url, accept);
     if (path.includes("/secrets")) secrets.addObject(JSON.parse(response.body));
     const body = promised(response.body) ?? response.body;
     return { ...response, body: isLookup && mapLookup ? mapLookup(body) : body };

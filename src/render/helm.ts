@@ -1,6 +1,5 @@
 import { posix } from "node:path";
 import { KeelsonError } from "../errors/index.ts";
-import type { KubeClient } from "../kube/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import { equalJson, type JsonObject, stringifyJson } from "../object/index.ts";
 import {
@@ -19,6 +18,7 @@ import {
 import { withApiGateway } from "./api-gateway.ts";
 import { ChartOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
+import type { RenderClient } from "./helm-reads.ts";
 import { rejectLeftovers } from "./leftovers.ts";
 import { type CustomApi, customApisOf, PromisedCrds } from "./promised-crds.ts";
 import { ociArchive } from "./pull-chart.ts";
@@ -27,7 +27,7 @@ import type { Workspace } from "./workspace.ts";
 /** The cluster that a chart is rendered for. */
 export interface ChartContext {
   /** Without a client, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
-  readonly client?: Pick<KubeClient, "raw"> | undefined;
+  readonly client?: RenderClient | undefined;
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
