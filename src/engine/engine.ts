@@ -108,7 +108,7 @@ export class Engine {
     const onListed = (): void => this.#unserved.checkUnserved();
     const onUnavailable = (resource: ApiResource, error: KeelsonError): void =>
       this.#options.listener.onDefinitionsUnwatched?.(resource, error);
-    watchApis(this.#cluster, { onChange: () => this.#onDefinitionChange(), onListed, onUnavailable }, signal);
+    watchApis(this.#cluster, { onChange: (name) => this.#onDefinitionChange(name), onListed, onUnavailable }, signal);
     checkForever(
       this.#cluster,
       { ...this.#options, objects: this.#objects, isLeading: () => this.#worker.isLeading },
@@ -385,12 +385,12 @@ export class Engine {
     const { ref, outcome } = change;
     if (this.#objects.candidates.size > 0 && change.step.reason.kind !== "drifted") this.#judge.onExecuted(change.step);
     const isDefinition = ref.kind === "CustomResourceDefinition" || ref.kind === "APIService";
-    if (isDefinition && (outcome === "created" || outcome === "configured")) this.#onDefinitionChange();
+    if (isDefinition && (outcome === "created" || outcome === "configured")) this.#onDefinitionChange(ref.name);
   }
 
   /** Retries objects with schema errors or unserved kinds, which may succeed now that a CRD or APIService has changed. */
-  #onDefinitionChange(): void {
+  #onDefinitionChange(name: string): void {
     this.#objects.retry((error) => error.code === "SchemaError" || error.code === "NoMatch");
-    this.#unserved.check();
+    this.#unserved.check(name);
   }
 }

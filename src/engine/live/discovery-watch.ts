@@ -14,7 +14,7 @@ const DEFINING: readonly GroupVersionKind[] = [
 /** Callbacks of the watch on CRDs and APIServices. */
 export interface DefinitionListener {
   /** A CustomResourceDefinition or APIService was added, changed or deleted, so the served kinds may have changed. */
-  onChange(): void;
+  onChange(name: string): void;
   /** The initial list is complete. It may include CRDs or APIServices that were added after the last discovery. */
   onListed(): void;
   /** CRDs or APIServices cannot be listed or watched. */
@@ -42,7 +42,8 @@ export function watchApis(cluster: Cluster, listener: DefinitionListener, signal
       onEvent: (event) => {
         // Do not call `onChange` for the items of the first list. Do call it for the items of a relist, because they are
         // changes that happened while the watch was broken.
-        if (event.kind === "delete" || (event.kind === "upsert" && (wasListed || !event.initial))) listener.onChange();
+        if (event.kind === "delete" || (event.kind === "upsert" && (wasListed || !event.initial)))
+          listener.onChange(event.target.name);
         if (event.kind === "unavailable") listener.onUnavailable(resource, event.error);
         if (event.kind !== "synced" || wasListed) return;
         wasListed = true;

@@ -26,6 +26,8 @@ export class UnservedKinds {
   readonly #port: UnservedKindsPorts;
   #cancel: (() => void) | undefined;
   #cancelRefresh: (() => void) | undefined;
+  /** Identifies the running series of checks, so that a replaced one ends. Undefined if none is running. */
+  #series: object | undefined;
 
   constructor(cluster: Cluster, port: UnservedKindsPorts) {
     this.#cluster = cluster;
@@ -35,9 +37,11 @@ export class UnservedKinds {
   /**
    * Call this when a CRD or APIService has changed. The API server starts serving a new kind 10 to 40 ms after the event,
    * or later under load, so discovery is polled for a while.
+   *
+   * @param name the object's name: `PLURAL.GROUP` or `VERSION.GROUP`
    */
-  check(): void {
-    this.#cluster.client.discovery.invalidate();
+  check(name: string): void {
+    this.#cluster.client.discovery.invalidate("groups");
     this.#cancelRefresh?.();
     this.#cancelRefresh = this.#cluster.clock.after(REFRESH_MS, () => {
       if (this.#port.signal()?.aborted === true) return;
@@ -46,13 +50,15 @@ export class UnservedKinds {
       // Ignore a failure: the next apply or desired set notices the removal too.
       this.#checkRemoved().catch(() => {});
     });
-    this.checkUnserved();
+    // Return to the shortest delay only for an awaited group. Otherwise each of hundreds of CRDs would reload discovery.
+    const group = name.slice(name.indexOf(".") + 1);
+    const isAwaited = this.#unserved().some(({ manifest }) => groupVersionKindOf(manifest).group === group);
+    if (isAwaited || this.#series === undefined) this.checkUnserved();
   }
 
   /** Checks for unserved kinds now, and repeatedly for a while. Sends no request if all are served. */
   checkUnserved(): void {
-    this.#cancel?.();
-    if (this.#unserved().length > 0) this.#checkFrom(0);
+    this.#checkFrom(0);
   }
 
   /** Reloads discovery, and calls `onServed` if a missing kind is now served. */
@@ -60,7 +66,7 @@ export class UnservedKinds {
     const unserved = this.#unserved();
     if (unserved.length === 0) return;
     const { discovery } = this.#cluster.client;
-    discovery.invalidate();
+    discovery.invalidate("groups");
     for (const { manifest } of unserved) {
       const resource = await discovery.find(groupVersionKindOf(manifest), this.#port.signal());
       if (resource === undefined) continue;
@@ -84,25 +90,25 @@ export class UnservedKinds {
     }
   }
 
+  /** Replaces the running series of checks by one that starts at this step. */
   #checkFrom(step: number): void {
+    this.#cancel?.();
+    this.#series = undefined;
     const delay = RECHECK_MS[step];
-    if (delay === undefined || this.#port.signal()?.aborted === true) return;
+    if (delay === undefined || this.#unserved().length === 0 || this.#port.signal()?.aborted === true) return;
+    const series = {};
+    this.#series = series;
     this.#cancel = this.#cluster.clock.after(delay, () => {
       this.checkOnce().then(
-        () => this.#keepChecking(step),
-        () => this.#checkAfterFailure(step),
+        () => this.#series === series && this.#checkFrom(step + 1),
+        () => this.#series === series && this.#checkAfterFailure(step),
       );
     });
   }
 
   /** Schedules another check after a failed request, because it is still unknown whether the kinds are served. */
   #checkAfterFailure(step: number): void {
-    this.#cancel?.();
-    this.#keepChecking(Math.min(step, RECHECK_MS.length - 2));
-  }
-
-  #keepChecking(step: number): void {
-    if (this.#unserved().length > 0) this.#checkFrom(step + 1);
+    this.#checkFrom(Math.min(step + 1, RECHECK_MS.length - 1));
   }
 
   #unserved(): readonly DesiredObject[] {
