@@ -14,6 +14,7 @@ import {
   PROGRAMS,
   writeFiles,
 } from "../../src/render/packages.case.ts";
+import { LACKS_GIT, TestRepository } from "../../src/source/git/repository.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { itNightly } from "../it-nightly.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
@@ -132,6 +133,24 @@ describeWithControlPlane("packages of charts", (plane) => {
     await second.rollback(revision, "stored");
 
     await has("generated", original);
+  });
+
+  it.skipIf(LACKS_GIT)("upgrades to a commit without waiting for the settle time, but does not prune yet", async () => {
+    const { has, value } = fixture("commit");
+    const repository = new TestRepository();
+    repository.commit(filesOf("commit", VALUE + OLD));
+    const [source, prune] = [repository.source({}, "?ref=main"), { settleMs: 3_600_000 }];
+    const daemon = await startDaemon(plane(), { set: "commit", source, prune, render: PROGRAMS, revisions });
+    await has("old", "1");
+
+    repository.commit({ "p/keelson.yaml": valued("commit", "2") });
+
+    await has("a", "2");
+    await daemon.statusWhere(
+      "the upgrade is applied",
+      ({ asDeclared, summary }) => asDeclared && summary.desired === 3,
+    );
+    expect(await value("old")).toBe("1");
   });
 
   it("runs hooks in order through restarts, and prunes after the post hooks", async () => {

@@ -89,3 +89,20 @@ describe("a chart whose files are unchanged", () => {
     expect(["one", "two", "one"].map(waitsWith)).toEqual([false, true, false]);
   });
 });
+
+describe("a chart that has just changed in an artifact or commit", () => {
+  const artifact = { digest: "sha256:1" };
+
+  it.each([
+    { name: "does not wait", snapshot: { artifact }, spec: {}, waits: false },
+    { name: "waits if it has valuesFrom", snapshot: { artifact }, spec: { valuesFrom: [{}] }, waits: true },
+    { name: "waits if there is an overrides directory", snapshot: { artifact, overrides: {} }, spec: {}, waits: true },
+  ])("$name", ({ snapshot, spec, waits }) => {
+    const { changing } = started();
+    const changed = { ...(chart("two") as object), legacyInput: "new files", descriptor: { spec } } as never;
+
+    changing.take([changed], { unsettled: [], ...snapshot } as never);
+
+    expect(changing.isBeingWritten(changed, RENDER)).toBe(waits);
+  });
+});

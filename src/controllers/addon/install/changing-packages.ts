@@ -1,7 +1,7 @@
 import type { Clock } from "../../../async/index.ts";
 import type { RenderDetails } from "../../../history/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
-import { type FoundPackage, isInFolder, TOGETHER_WITHIN_MS } from "../../../source/index.ts";
+import { type FoundPackage, isInFolder, referencesOf, TOGETHER_WITHIN_MS } from "../../../source/index.ts";
 import { isAddonFile } from "../state/addon.ts";
 
 interface Seen {
@@ -30,6 +30,8 @@ export class ChangingPackages {
   readonly #clock: Clock;
   readonly #settleMs: number;
   #unsettled: readonly string[] = [];
+  /** The folders of the packages whose input is all in one artifact or commit. It arrives whole, so they do not wait. */
+  #whole: ReadonlySet<string> = new Set();
   #seen: Map<string, Seen> | undefined;
 
   constructor(clock: Clock, settleMs: number) {
@@ -44,8 +46,10 @@ export class ChangingPackages {
   }
 
   /** Records the directory's current packages. */
-  take(packages: readonly FoundPackage[], { unsettled }: ManifestSnapshot): void {
+  take(packages: readonly FoundPackage[], { unsettled, artifact, overrides }: ManifestSnapshot): void {
     this.#unsettled = [...unsettled];
+    const whole = artifact === undefined || overrides !== undefined ? [] : packages;
+    this.#whole = new Set(whole.filter((each) => referencesOf(each).length === 0).map(({ folder }) => folder));
     const named = packages.flatMap((each) => (each.name === undefined ? [] : [[each.name, each] as const]));
     this.#seen = new Map(named.map(([name, each]) => [name, this.#withOverrides(this.#next(each))]));
   }
@@ -80,7 +84,7 @@ export class ChangingPackages {
   isBeingWritten(found: FoundPackage, render: RenderDetails | undefined, isRolledBack = false): boolean {
     const seen = this.#withInput(found);
     if (this.#hasUnsettledFiles(found)) return true;
-    if (seen?.files === undefined) return false;
+    if (seen?.files === undefined || this.#whole.has(found.folder)) return false;
     if ((render?.input === found.input && !isRolledBack) || this.#clock.monotonic() >= waitsUntil(seen)) return false;
     // At startup, it is unknown when the files last changed. Wait only if the package has fewer files than at its last
     // render, which suggests an unfinished copy. Also wait for missing values, because the directory may declare them.
