@@ -44,7 +44,7 @@ spec:
             summary: Keelson on {{ $labels.instance }} cannot reach the API server
             description: Nothing is reconciled until it can.
         - alert: KeelsonNotConverged
-          expr: keelson_converged == 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_converged == 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 15m
           labels:
             severity: warning
@@ -52,7 +52,7 @@ spec:
             summary: "Some objects are out of sync: {{ $labels.controller }}"
             description: "`keelson status` lists them with the cause. All were last in sync at keelson_last_converged_timestamp_seconds."
         - alert: KeelsonNotHealthy
-          expr: keelson_healthy == 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_healthy == 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 15m
           labels:
             severity: warning
@@ -60,7 +60,7 @@ spec:
             summary: "Some objects are not ready: {{ $labels.controller }}"
             description: "`keelson status` lists them with the cause. All were last ready at keelson_last_healthy_timestamp_seconds."
         - alert: KeelsonObjectsFailed
-          expr: sum by (cluster, job, instance, controller, code) (keelson_objects_failed) > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: sum by (cluster, job, instance, controller, code) (keelson_objects_failed) > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 10m
           labels:
             severity: warning
@@ -69,7 +69,7 @@ spec:
             description: "`keelson status` names them. Error codes: docs/reference/errors.md."
         # Deprecated in favour of KeelsonNotHealthy; kept for Alertmanager routes and silences that name it.
         - alert: KeelsonObjectsNotReady
-          expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 30m
           labels:
             severity: warning
@@ -77,7 +77,7 @@ spec:
             summary: "{{ $value }} objects have been {{ $labels.readiness }} for half an hour ({{ $labels.controller }})"
             description: The objects are in sync but not ready. `keelson status` shows the cause.
         - alert: KeelsonProblems
-          expr: keelson_problems > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_problems > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 10m
           labels:
             severity: warning
@@ -85,7 +85,7 @@ spec:
             summary: "Problems in manifests or templates: {{ $value }} ({{ $labels.controller }})"
             description: "`keelson status` names file and line. Objects of a broken file are neither changed nor deleted."
         - alert: KeelsonPrunesHeld
-          expr: sum by (cluster, job, instance, controller, reason) (keelson_prunes_held) > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: sum by (cluster, job, instance, controller, reason) (keelson_prunes_held) > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: info
@@ -172,7 +172,7 @@ spec:
             summary: The audit journal on {{ $labels.instance }} is losing entries
             description: Check the disk of --state-dir. Reconciliation continues.
         - alert: KeelsonMemory
-          expr: (process_resident_memory_bytes and on (job, instance) keelson_build_info) > 300 * 1024 * 1024
+          expr: (process_resident_memory_bytes and on (cluster, job, instance) keelson_build_info) > 300 * 1024 * 1024
           for: 15m
           labels:
             severity: warning
@@ -180,7 +180,7 @@ spec:
             summary: Keelson on {{ $labels.instance }} uses {{ $value | humanize1024 }}B
             description: It normally needs about 100 MB for thousands of objects.
         - alert: KeelsonSriovDrainWaits
-          expr: keelson_sriov_nodes{drain=~"waiting|draining"} > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_nodes{drain=~"waiting|draining"} > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: warning
@@ -188,7 +188,7 @@ spec:
             summary: "Nodes that have been {{ $labels.drain }} for an hour, and whose NICs cannot be configured: {{ $value }}"
             description: "`keelson sriov status` names the Pods and PodDisruptionBudgets that block the drain."
         - alert: KeelsonSriovNodeStaysDrained
-          expr: keelson_sriov_nodes{drain="drained"} > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_nodes{drain="drained"} > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: warning
@@ -196,7 +196,7 @@ spec:
             summary: "Nodes that have been drained for an hour, and keep other nodes from their drains: {{ $value }}"
             description: "`keelson sriov status` shows the config daemon's error, or the command for its log."
         - alert: KeelsonSriovNodeNotConfigured
-          expr: keelson_sriov_node_problems{problem=~"failed|in_progress|out_of_sync"} > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_node_problems{problem=~"failed|in_progress|out_of_sync"} > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: warning
@@ -204,7 +204,7 @@ spec:
             summary: "Nodes whose config daemon has been {{ $labels.problem }} for an hour: {{ $value }}"
             description: "`keelson sriov status` shows the cause and the next step for each node."
         - alert: KeelsonSriovNodeUnexpected
-          expr: keelson_sriov_node_problems{problem=~"unrequested_vfs|no_nics"} > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_node_problems{problem=~"unrequested_vfs|no_nics"} > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: info
@@ -212,7 +212,7 @@ spec:
             summary: "Nodes that have reported {{ $labels.problem }} for an hour: {{ $value }}"
             description: "`keelson sriov status` shows the cause and the next step for each node."
         - alert: KeelsonSriovPolicyUnmatched
-          expr: keelson_sriov_policies_unmatched > 0 and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_policies_unmatched > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: info
@@ -220,7 +220,7 @@ spec:
             summary: "SriovNetworkNodePolicies that match no NIC on any node: {{ $value }}"
             description: "`keelson sriov status` shows policies and nodes. Compare nicSelector and nodeSelector with the SriovNetworkNodeStates."
         - alert: KeelsonSriovFunctionsMissing
-          expr: keelson_sriov_functions{status="asked"} > on (job, instance, controller) keelson_sriov_functions{status="made"} and on (job, instance, controller) keelson_leader == 1
+          expr: keelson_sriov_functions{status="asked"} > on (cluster, job, instance, controller) keelson_sriov_functions{status="made"} and on (cluster, job, instance, controller) keelson_leader == 1
           for: 1h
           labels:
             severity: warning

@@ -39,6 +39,17 @@ tests:
       - { eval_time: 60m, alertname: KeelsonApiUnreachable, exp_alerts: [] }
       - { eval_time: 60m, alertname: KeelsonStuck, exp_alerts: [] }
 
+  - name: a follower has the same address as the leader of another cluster
+    interval: 1m
+    input_series:
+      - { series: 'keelson_leader{cluster="x",job="k",instance="a",controller="addon"}', values: "1x60" }
+      - { series: 'keelson_leader{cluster="y",job="k",instance="a",controller="addon"}', values: "0x60" }
+      - { series: 'keelson_converged{cluster="y",job="k",instance="a",controller="addon"}', values: "0x60" }
+      - { series: 'keelson_healthy{cluster="y",job="k",instance="a",controller="addon"}', values: "0x60" }
+    alert_rule_test:
+      - { eval_time: 60m, alertname: KeelsonNotConverged, exp_alerts: [] }
+      - { eval_time: 60m, alertname: KeelsonNotHealthy, exp_alerts: [] }
+
   - name: no instance leads
     interval: 1m
     input_series:
