@@ -116,7 +116,7 @@ export function isApplied(situation: Situation, addon: Addon): boolean {
     activeOf(addon).manifests,
     (key, member) =>
       member.error === undefined &&
-      (member.isUnread === true ||
+      ((member.isUnread === true && addon.source?.error !== undefined) ||
         situation.cluster.willApply?.(key) === true ||
         isInSync(situation, key, sharedAs(situation, addon, [key, member]))),
   );

@@ -23,7 +23,7 @@ export interface NoteContext {
   readonly bodies: Pick<Bodies, "get">;
   /** The artifact of the accepted files, if this leader has them. */
   readonly artifact?: RevisionSummary["artifact"] | undefined;
-  /** Flushes the journal and returns its last line. Only called for a new revision. */
+  /** Flushes the journal and returns its last line. Only called while the newest revision has none. */
   readonly journal?: (() => RevisionSummary["journal"] | undefined) | undefined;
   /** How the stored state was applied. Undefined while the engine is busy, or works on an earlier state. */
   readonly progress?: Progress | undefined;
@@ -53,7 +53,7 @@ export function withNotes(before: State, after: State, context: NoteContext): St
   const described = withActivations(known, [before, after], context);
   if (described === undefined) return after;
   const result = after.revision === before.revision ? withResult(described, after, context.progress) : described;
-  const note = withAttempts(result, [before, after], context.now);
+  const note = withAttempts(before === after ? result : withJournal(result, context), [before, after], context.now);
   const forgotten = forgottenIn(before, after);
   if (note === known && forgotten.length === 0) return after;
   const notes = new Map(after.notes).set(after.revision, note);
@@ -79,7 +79,6 @@ function withActivations(
   const isSameChange = before.revision > 0 && before.revisedIn === after.revisedIn && requests.length === 0;
   const previous = after.notes.get(after.revision - 1);
   const rollbackTo = activated.find(({ entry }) => entry.restores === control.setPin?.revision)?.entry.restores;
-  const journal = known === undefined ? context.journal?.() : undefined;
   const origin = rollbackTo === undefined ? artifact : after.notes.get(rollbackTo)?.artifact;
   return {
     ...(known ?? {
@@ -92,10 +91,15 @@ function withActivations(
       ...(requests.length > 0 && { isRequested: true }),
       ...(rollbackTo !== undefined && { rollbackTo }),
       ...(origin && { artifact: origin }),
-      ...(journal && { journal }),
     }),
     ...describe(activated, { state: after, requests }, context),
   };
+}
+
+/** Adds the journal's last line. A revision that precedes the first one gets it with a later update. */
+function withJournal(note: RevisionNote, { instance, journal }: NoteContext): RevisionNote {
+  const last = note.journal === undefined && note.instance === instance ? journal?.() : undefined;
+  return last === undefined ? note : { ...note, journal: last };
 }
 
 function describe(

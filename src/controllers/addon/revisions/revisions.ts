@@ -74,7 +74,7 @@ export class Revisions {
       },
       set: "",
       ...(addon === undefined ? note : ownFields(note, addon)),
-      ...(sourceDigest && inputsOfAll && { source: { digest: sourceDigest, packages: inputsOfAll } }),
+      ...(sourceDigest && { source: { digest: sourceDigest, packages: inputsOfAll ?? {} } }),
       ...packages,
       layout: layoutDigest(members.map(([key, member]) => [key, member.addon])),
       ...incomplete,
