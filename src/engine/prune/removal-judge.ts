@@ -92,7 +92,7 @@ export class RemovalJudge {
   /** Runs the prune rules now. Returns the outcome for each removal candidate, by key. */
   judge(): ReadonlyMap<string, Removal> {
     const { clock, objects, source, inventory, isExecuting } = this.#ports;
-    const { generation } = objects;
+    const [{ generation }, began] = [objects, clock.monotonic()];
     const live = candidatesIn(this.#ports);
     inventory.see(live);
     const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
@@ -101,7 +101,8 @@ export class RemovalJudge {
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
     this.#memory.noteKept(kept, isExecuting?.() === true);
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
-    this.#judgement = { removals, generation, until };
+    // A result that took long must not expire at once, or each question about an object would run the rules for all.
+    this.#judgement = { removals, generation, until: Math.max(until, 2 * clock.monotonic() - began) };
     return removals;
   }
 

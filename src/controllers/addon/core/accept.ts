@@ -51,7 +51,12 @@ function withOverrides(draft: Draft, subject: Named, source: Source): Addon {
 }
 
 function edited({ state }: Draft, addon: Addon): Addon {
-  return { ...addon, firstEdit: addon.firstEdit ?? state.settled + 1, lastEdit: state.generation };
+  return { ...addon, firstEdit: addon.firstEdit ?? changeStart(state), lastEdit: state.generation };
+}
+
+/** The edits that follow a doubted generation are a change of their own, because they edit files that it has declared. */
+function changeStart({ settled, doubt, generation }: State): number {
+  return Math.max(settled, doubt !== undefined && doubt.generation < generation ? doubt.generation : 0) + 1;
 }
 
 function withSource(draft: Draft, addon: Addon, { source, settings }: { source: Source; settings: Settings }): Addon {

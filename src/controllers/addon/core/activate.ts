@@ -4,7 +4,7 @@ import type { Draft } from "./draft.ts";
 import { type Claim, isPlaced, type Placements, placementsOf } from "./ownership.ts";
 import { formerOf, rename } from "./rename.ts";
 import { withoutExpired } from "./retention.ts";
-import { exists, type Situation } from "./situation.ts";
+import { exists, type Named, type Situation } from "./situation.ts";
 import {
   type Addon,
   activeOf,
@@ -43,11 +43,18 @@ export function activate(draft: Draft, activation: Activation): void {
   if (former !== undefined) rename(draft, former, name);
   const before = draft.state.addons.get(name) ?? activation.addon;
   const history = historyWith(draft, before, activation);
+  const firstEdit = activation.cause === "files" ? undefined : earliestChange(draft, { name, addon: before });
   for (const [key, member] of placements) draft.putItem(key, itemOf(draft.situation, activation, [key, member]));
   markRemoved(draft, before, activation);
-  const addon = { ...before, ...progressOf(draft.situation, before, activation), history };
+  const addon = { ...before, ...progressOf(draft.situation, before, activation), firstEdit, history };
   const firstRevision = before.firstRevision ?? history[0]?.revision;
   draft.putAddon(name, withoutExpired(draft.situation, { name, addon: { ...addon, firstRevision } }));
+}
+
+/** A rollback undoes removals that are pending. After a resume they must wait for the same add-ons again. */
+function earliestChange(draft: Draft, { name, addon }: Named): number | undefined {
+  const pending = draft.itemsOf(name).map(([, { removal }]) => removal?.generation);
+  return [addon.firstEdit, ...pending].filter((each) => each !== undefined).sort((a, b) => a - b)[0];
 }
 
 function historyWith(draft: Draft, addon: Addon, { version, restores, automatic }: Activation): readonly Entry[] {
@@ -131,7 +138,6 @@ function progressOf(situation: Situation, addon: Addon, { name, version, cause }
     render !== undefined &&
     isRefreshPending(situation, { name, addon });
   return {
-    firstEdit: cause === "files" ? undefined : addon.firstEdit,
     next: supersedesNext(addon, render) ? undefined : addon.next,
     isUninstalled: version.id === UNMANAGED.id || (addon.isUninstalled === true && !isInstalled(version)),
     adopted: render?.id === addon.adopted ? undefined : addon.adopted,

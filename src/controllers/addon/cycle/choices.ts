@@ -1,4 +1,4 @@
-import { activeOf, type Choice, choose, type Item, named, type Situation, type State } from "../core/index.ts";
+import { activeOf, type Choice, choose, type Item, named, type Situation, type State, tasksOf } from "../core/index.ts";
 
 type Items = readonly (readonly [string, Item])[];
 
@@ -57,7 +57,7 @@ export class Choices {
     if (addon === undefined) return false;
     const [choice, { members }] = [this.of(situation, name), activeOf(addon).manifests];
     const isQuiet =
-      ["current", "unmanaged", "error"].includes(choice?.reason.kind ?? "") && choice?.render === undefined;
+      ["current", "unmanaged", "error"].includes(choice?.reason.kind ?? "") && tasksOf(situation, [name]).length === 0;
     if (!isQuiet || addon.history.at(-1)?.wasApplied !== true || (addon.attempt?.status ?? "cleared") !== "cleared")
       return true;
     return this.itemsOf(situation.state, name).some(
