@@ -8,6 +8,7 @@ import {
   activeOf,
   type Hook,
   isInstalled,
+  type Manifests,
   NO_VERSION,
   type ObjectKey,
   type Render,
@@ -26,10 +27,17 @@ function removalOf(situation: Situation, subject: Named | undefined): Removal | 
   if (subject === undefined || !isLeaving(situation, subject)) return undefined;
   const { version } = subject.addon.history.findLast((entry) => isInstalled(entry.version)) ?? {};
   const render = renderOf(subject.addon, version?.render);
-  const workloads = [...(version?.manifests.members ?? [])]
-    .filter(([, { role }]) => role === "workload")
-    .map(([key]) => key);
-  return render && { ...subject, render, workloads };
+  return version && render && { ...subject, render, workloads: workloadsOf(version.manifests) };
+}
+
+/** Cached, because the verdict on each object needs them. */
+const WORKLOADS = new WeakMap<Manifests, readonly ObjectKey[]>();
+
+function workloadsOf(manifests: Manifests): readonly ObjectKey[] {
+  const keys =
+    WORKLOADS.get(manifests) ?? [...manifests.members].flatMap(([key, { role }]) => (role === "workload" ? key : []));
+  WORKLOADS.set(manifests, keys);
+  return keys;
 }
 
 /** A rollback to before an installation is no uninstall. */
