@@ -102,6 +102,29 @@ describeWithControlPlane("the stored state of the life cycle", (plane) => {
     expect(await loaded(set)).toEqual(next);
   });
 
+  it("is written back over an earlier one, as after a restore of etcd, but not over a later one", async () => {
+    const { store, state } = await started("etcd");
+    const [{ data }, secrets] = [await admin.find(statusOf("etcd")), await secretsOf("etcd")];
+    const restore = async () => {
+      for (const { metadata } of await secretsOf("etcd"))
+        if (!secrets.some((each) => each.metadata.name === metadata.name))
+          await admin.delete(`${SYSTEM}/secrets/${metadata.name}`);
+      await admin.patch(statusOf("etcd"), { data });
+    };
+    const next = await store.save(withAddons(store, state, ["next"]), signal);
+    await restore();
+
+    await store.repair(signal);
+    expect(await loaded("etcd")).toEqual(next);
+
+    const other = new StateStore(client, "etcd");
+    let later = (await other.load(signal))!;
+    // So many updates replace the chain, which deletes the Secrets that the first store knows.
+    for (let at = 0; at < 17; at++) later = await other.save(withAddons(other, later, ["later"]), signal);
+    await expect(store.repair(signal)).rejects.toMatchObject({ code: "Conflict" });
+    expect(await loaded("etcd")).toEqual(later);
+  });
+
   it("counts as restored, until its next update, if its ConfigMap was created again", async () => {
     const { state } = await started("restored");
     const { metadata, ...backup } = await admin.find(statusOf("restored"));

@@ -148,7 +148,11 @@ export class StateStore {
       readOwn(this.#client, this.#name, signal),
     ]);
     const isWhole = current?.uid === configMap?.uid && headOf(current) !== undefined;
-    return isWhole && this.secretNames.every((name) => stored.includes(name)) ? state : this.#writeWhole(state, signal);
+    if (isWhole && this.secretNames.every((name) => stored.includes(name))) return state;
+    // After a restore of etcd the ConfigMap has an earlier state. A later one is another leader's, and stays.
+    if (isWhole && !this.isCurrent(current) && isEarlier((await this.#read(current, signal)).state, state))
+      this.#known = { ...this.#requireKnown(), configMap: current };
+    return this.#writeWhole(state, signal);
   }
 
   /** The names of the Secrets of the state that was last loaded or saved. */
@@ -245,6 +249,11 @@ export class StateStore {
       }
     }
   }
+}
+
+function isEarlier(a: State, b: State): boolean {
+  const differences = [a.generation - b.generation, a.revision - b.revision, a.lastRender - b.lastRender];
+  return differences.every((each) => each <= 0) && differences.some((each) => each < 0);
 }
 
 function headOf(configMap: OwnConfigMap | undefined): string | undefined {
