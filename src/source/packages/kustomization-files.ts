@@ -1,18 +1,22 @@
 import { posix } from "node:path";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { readDocuments, readValues } from "../../manifest/index.ts";
-import { fieldOf } from "../../object/index.ts";
+import { fieldOf, stringifyJson } from "../../object/index.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
+import { isStrayFile } from "./chart-folder.ts";
+import { chartsOf, type KustomizedChart } from "./helm-charts.ts";
 import { isSharedPath, kustomizationIn, pathInPackage } from "./named-paths.ts";
 
 /** Paths that kustomize would download or clone. */
 const REMOTE = /^(?:[a-z][a-z0-9+.-]*:\/\/|git::|[\w.-]+@[\w.-]+[:/]|github\.com[:/])/i;
+const WITH_ADD = "with keelson add and the add-on's name";
 const PLUGINS = ["generators", "transformers", "validators"];
 /** The fields of a kustomization that name files or folders. */
 const PATH_FIELDS = [
   ...["resources", "bases", "components", "crds", "configurations", "patchesStrategicMerge", "patches", ...PLUGINS],
   ...["patches", "patchesJson6902", "replacements", "openapi"].map((field) => `${field}.path`),
   ...["configMapGenerator", "secretGenerator"].flatMap((field) => [`${field}.files`, `${field}.envs`, `${field}.env`]),
+  ...["helmCharts.valuesFile", "helmCharts.additionalValuesFiles"],
 ];
 /** The fields of a built-in plugin's configuration that name files. */
 const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFilePath", "replacements.path"];
@@ -27,6 +31,13 @@ interface FileLookup {
   keys(): Iterable<string>;
 }
 
+/** A path that a kustomization names, or that the configuration of one of its plugins does. */
+interface NamedPath extends Reference {
+  readonly isRemote: boolean;
+  /** The path is in a plugin's configuration. `file` is the kustomization that uses the plugin. */
+  readonly isOfPlugin: boolean;
+}
+
 /** The result of following a kustomization's paths. */
 export interface KustomizationReads {
   readonly files: ReadonlyMap<string, Reading>;
@@ -34,6 +45,10 @@ export interface KustomizationReads {
   readonly resources: ReadonlySet<string>;
   /** Whether a kustomization names a file outside its own folder, which kustomize rejects by default. */
   readonly leavesFolder: boolean;
+  /** Every path in the kustomizations, also the remote and missing ones. */
+  readonly references: readonly NamedPath[];
+  /** The entries of `helmCharts`, also those whose chart is not stored. */
+  readonly charts: readonly KustomizedChart[];
   readonly errors: readonly KeelsonError[];
 }
 
@@ -61,8 +76,13 @@ export function readKustomization(
 ): KustomizationReads {
   const walk = new Walk(tree, refused);
   walk.visit(root, undefined);
-  const { files, resources, leavesFolder, errors, unchecked } = walk;
-  return { files, resources, leavesFolder, errors: leavesFolder ? [...errors, ...unchecked] : errors };
+  const { files, resources, leavesFolder, references, charts } = walk;
+  const errors = [
+    ...walk.errors,
+    ...(leavesFolder ? walk.unchecked : []),
+    ...(charts.length > 0 ? walk.builtPlugins : []),
+  ];
+  return { files, resources, leavesFolder, references, charts, errors };
 }
 
 class Walk {
@@ -71,6 +91,10 @@ class Walk {
   readonly errors: KeelsonError[] = [];
   /** Paths that only kustomize's own restriction keeps inside the workspace. They are errors if it must be lifted. */
   readonly unchecked: KeelsonError[] = [];
+  /** Plugins that a patch could turn into a Helm generator. They are errors if kustomize may run Helm. */
+  readonly builtPlugins: KeelsonError[] = [];
+  readonly references: NamedPath[] = [];
+  readonly charts: KustomizedChart[] = [];
   leavesFolder = false;
   readonly #seen: Set<string> = new Set();
   readonly #tree: FileLookup;
@@ -88,12 +112,26 @@ class Walk {
     this.#attempt(() => {
       const kustomization = readValues(this.#tree.get(file)?.derive(copyOf) ?? "", file);
       if (Object.keys(kustomization ?? {}).length === 0) throw rejected(file, "it is empty: restore it");
-      if (valuesAt(kustomization, "helmCharts").length > 0)
-        throw rejected(file, "helmCharts is not supported: use spec.chart with spec.patches");
+      for (const chart of chartsOf(Object(kustomization), file)) this.#attempt(() => this.#addChart(chart));
       for (const field of PATH_FIELDS)
         for (const written of pathsAt(kustomization, field))
           this.#attempt(() => this.#follow({ file, field, written }, PLUGINS.includes(field) ? file : user));
     });
+  }
+
+  #addChart(chart: KustomizedChart): void {
+    const { file, name, repo, folder, archive } = chart;
+    const invalid = (why: string): KeelsonError => rejected(file, `helmCharts: ${JSON.stringify(name)} ${why}`);
+    this.charts.push(chart);
+    if (this.#tree.has(posix.join(folder, "Chart.yaml"))) {
+      // Only single files are shared, because a Git source fetches no other folder.
+      if (isSharedPath(folder)) throw invalid(`is a folder outside the package: copy it into the package ${WITH_ADD}`);
+      for (const path of this.#tree.keys())
+        if (pathInPackage(posix.relative(`/${folder}`, `/${path}`)) && !isSharedPath(path) && !isStrayFile(path))
+          this.#add(path, "text");
+    } else if (archive !== undefined && this.#tree.has(archive)) this.#add(archive, "text");
+    else if (repo === undefined) throw invalid(`has no repo, and ${folder} has no Chart.yaml: add one of the two`);
+    else throw invalid(`is remote: download it ${WITH_ADD}, and check that no .gitignore hides it`);
   }
 
   #follow(reference: Reference, user: string | undefined): void {
@@ -104,11 +142,17 @@ class Walk {
       if (user !== undefined) this.#readPlugin(file, written, user);
       return;
     }
+    this.references.push({ ...reference, isRemote: REMOTE.test(written), isOfPlugin: false });
     const path = this.#resolve(reference);
     const nested = kustomizationIn(this.#tree, path);
     if (nested !== undefined) {
       // A kustomization that builds a plugin's configuration could patch any path into it.
-      if (user !== undefined) this.unchecked.push(uncheckable(file, field));
+      if (user !== undefined) {
+        this.unchecked.push(uncheckable(file, field));
+        this.builtPlugins.push(
+          rejected(file, `${field} names a folder, which cannot be used with helmCharts: name its files`),
+        );
+      }
       this.visit(nested, user);
       return;
     }
@@ -122,6 +166,11 @@ class Walk {
   #readPlugin(file: string, configuration: string | Uint8Array, user: string): void {
     const values = valuesIn(configuration);
     const paths = pluginPaths(values);
+    if (stringifyJson(values).includes("HelmChartInflationGenerator"))
+      throw rejected(file, "HelmChartInflationGenerator is not supported: use helmCharts");
+    const field = pathsAt(values, "kind").includes("SecretGenerator") ? "secretGenerator.files" : "plugin";
+    for (const written of paths)
+      this.references.push({ file: user, field, written, isRemote: REMOTE.test(written), isOfPlugin: true });
     if (paths.some((path) => REMOTE.test(path)))
       throw rejected(file, "a generator or transformer names a file that is remote: copy it into the package");
     // Patches may change these paths. To be safe, assume that kustomize reads every file of the package.
@@ -139,7 +188,7 @@ class Walk {
   #resolve({ file, field, written }: Reference): string {
     const invalid = (why: string): KeelsonError =>
       rejected(file, `${field}: ${JSON.stringify(written.replace(/\/\/[^/]*@/, "//***@"))} ${why}`);
-    if (REMOTE.test(written)) throw invalid("is remote: copy it into the package, for example with kustomize localize");
+    if (REMOTE.test(written)) throw invalid(`is remote: download it ${WITH_ADD}`);
     if (posix.isAbsolute(written)) throw invalid("is not inside the package: use a relative path");
     const path = posix.join(posix.dirname(file), written, ".");
     if (!this.#tree.has(path) && kustomizationIn(this.#tree, path) === undefined) {

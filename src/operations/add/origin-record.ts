@@ -1,0 +1,34 @@
+// Beside each download in a package, a small file records where it came from and which version it is.
+
+import { createHash } from "node:crypto";
+import { posix } from "node:path";
+import { dump } from "js-yaml";
+import type { AddedFile } from "./chart.ts";
+
+/** `origin` is a URL without credentials. */
+export type OriginRecord = { readonly origin: string } & (
+  | { readonly chart: string; readonly version: string; readonly sha256: string }
+  | { readonly ref: string; readonly commit: string }
+  | { readonly sha256: string }
+);
+
+/** The record of the download at `path`. Its name starts with a dot, so that Helm does not take it for a subchart. */
+export function originFile(path: string, record: OriginRecord): AddedFile {
+  return {
+    path: posix.join(posix.dirname(path), `.${posix.basename(path)}.origin`),
+    bytes: Buffer.from(dump(record, { lineWidth: -1 })),
+  };
+}
+
+/** The checksum that `sha256sum` prints. */
+export function sha256Of(bytes: Uint8Array): string {
+  return createHash("sha256").update(bytes).digest("hex");
+}
+
+/** Removes the logins and query strings from the URLs in a text. A query string may contain a token. */
+export function withoutCredentials(text: string): string {
+  return text
+    .replace(/(https?:\/\/)[^/\s]*@/gi, "$1")
+    .replace(/(:\/\/[^/\s:]*):[^/\s]*@/g, "$1@")
+    .replace(/(?<=\/\S*)\?[^\s"']*/g, "");
+}

@@ -1,0 +1,109 @@
+// Gives a package the manifests, kustomizations and charts of a clone, and downloads their remote inputs. No file of the
+// clone is changed, because another controller may still read it.
+
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, isAbsolute, join, relative } from "node:path";
+import { isAborted } from "../../errors/index.ts";
+import type { AddedFile } from "./chart.ts";
+import { completeChart } from "./place-chart.ts";
+import { KustomizationPlacer } from "./place-kustomization.ts";
+import { COPIED, DOWNLOADED, Placement, type Placing } from "./placement.ts";
+import { runGit } from "./remote-base.ts";
+
+export type { Placing } from "./placement.ts";
+
+/** The files to write into the package, and notes for the user. */
+export interface Placed {
+  /** For each given path, how a kustomization.yaml in the package's own folder names it. */
+  readonly paths: readonly string[];
+  readonly files: readonly AddedFile[];
+  readonly notes: readonly string[];
+}
+
+const CHART = "chart";
+/** Many repositories ignore `*.tgz` or `charts`, so the package would be committed without its downloads. */
+const NOT_IGNORED = [
+  "# The package needs these files in Git.",
+  ...[CHART, COPIED, DOWNLOADED].flatMap((folder) => [`!/${folder}/`, `!/${folder}/**`]),
+  "!charts/",
+  "!*.tgz",
+  "!.*.origin",
+  "",
+].join("\n");
+
+/**
+ * Inside the clone, the package refers to files where they are. Only a kustomization with a remote input, and those on
+ * the way to it, are copied and rewritten. Files that two calls for one package both return are equal.
+ *
+ * @param paths absolute manifest files, folders with a kustomization, or components in the clone; or remote URLs
+ * @throws KeelsonError if an input cannot be read or downloaded, or if a secret would be copied in clear text
+ */
+export async function placeResources(paths: readonly string[], placing: Placing): Promise<Placed> {
+  const placement = new Placement(placing);
+  const scratch = mkdtempSync(join(placing.settings.environment.TMPDIR || tmpdir(), ".keelson-download-"));
+  const remove = (): void => rmSync(scratch, { recursive: true, force: true, maxRetries: 3 });
+  process.once("exit", remove);
+  try {
+    const placer = new KustomizationPlacer(placement, scratch);
+    const placed: string[] = [];
+    for (const written of paths) {
+      const named = { written, field: "resources", place: "", parents: [] };
+      placed.push(
+        await (isAbsolute(written)
+          ? placer.local(placement.clone, placement.inClone(written), named)
+          : placer.remote(named)),
+      );
+    }
+    return { paths: placed, ...(await resultOf(placement)) };
+  } finally {
+    process.off("exit", remove);
+    remove();
+  }
+}
+
+/**
+ * A chart folder of the clone, with its dependencies, as files of the package. `path` is for `spec.chart`.
+ *
+ * @throws KeelsonError in the same cases as {@link placeResources}
+ */
+export async function placeChart(
+  chartFolder: string,
+  placing: Placing,
+): Promise<Omit<Placed, "paths"> & { readonly path: string }> {
+  const placement = new Placement(placing);
+  const { clone: root } = placement;
+  const written = placement.inClone(chartFolder);
+  const folder = root.real(written) ?? written;
+  const path = placement.isOwn(root, folder) ? placement.original(root, folder) : CHART;
+  for (const [inner, bytes] of await completeChart({ root, folder }, placement))
+    placement.add({ path: join(path, inner), bytes });
+  if (placement.refersTo(root) && !placement.isOwn(root, folder))
+    placement.notes.add(
+      `the chart ${root.shown(folder)} is copied to ${path} in the package: edits of the original no longer count`,
+    );
+  return { path, ...(await resultOf(placement)) };
+}
+
+async function resultOf(placement: Placement): Promise<Omit<Placed, "paths">> {
+  const hidden = await firstIgnored(placement);
+  if (hidden !== undefined && existsSync(join(placement.folder, ".gitignore")))
+    placement.notes.add(`Git ignores ${hidden}, which the package needs: commit it with git add --force`);
+  else if (hidden !== undefined) placement.add({ path: ".gitignore", bytes: Buffer.from(NOT_IGNORED) });
+  return { files: [...placement.files].map(([path, bytes]) => ({ path, bytes })), notes: [...placement.notes] };
+}
+
+/** One of the package's files that Git would not commit. */
+async function firstIgnored({ files, folder, tools }: Placement): Promise<string | undefined> {
+  let existing = folder;
+  while (!existsSync(existing)) existing = dirname(existing);
+  const paths = [...files.keys()].map((path) => `./${relative(existing, join(folder, path))}`);
+  for (let at = 0; at < paths.length; at += 500) {
+    // Git fails if it ignores none, and outside a repository.
+    const listed = await runGit(["-C", existing, "check-ignore", "--", ...paths.slice(at, at + 500)], tools).catch(
+      (error: unknown) => (isAborted(error) ? Promise.reject(error) : ""),
+    );
+    if (listed !== "") return join(existing, listed.split("\n")[0] ?? "");
+  }
+  return undefined;
+}
