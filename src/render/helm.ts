@@ -13,6 +13,7 @@ import {
   isMacMetadata,
   type PackageFiles,
   readChartArchive,
+  releaseNameOf,
   type ValidPackage,
   withSubcharts,
 } from "../source/index.ts";
@@ -178,7 +179,8 @@ async function placeInput(
   }: LoadedChart & { readonly descriptor: Descriptor; readonly values: JsonObject },
   workspace: Workspace,
 ): Promise<readonly string[]> {
-  const { name, namespace } = descriptor.metadata;
+  const name = releaseNameOf(descriptor);
+  const { namespace } = descriptor.metadata;
   if (archive === undefined) for (const [path, content] of files) await workspace.write(`chart/${path}`, content);
   workspace.secrets.addValues(values);
   // Escape control characters and Unicode line separators. Helm parses this JSON as YAML, which would reject or alter them.

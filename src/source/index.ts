@@ -45,7 +45,12 @@ export { withRegistry } from "./packages/chart-registry.ts";
 export { chartValues, mergeValues, withUnsetValues } from "./packages/chart-values.ts";
 export { type ChartVersion, chartOfPackage, chartVersionOf } from "./packages/chart-version.ts";
 export type { Descriptor, PackagePatch } from "./packages/descriptor.ts";
-export { DESCRIPTOR_API_VERSION, parseDescriptor } from "./packages/descriptor.ts";
+export {
+  DESCRIPTOR_API_VERSION,
+  IGNORE_VALUES_ANNOTATION,
+  parseDescriptor,
+  releaseNameOf,
+} from "./packages/descriptor.ts";
 export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";
 export {
   describedFolders,
@@ -79,7 +84,7 @@ export { standInText, withStandIns } from "./sops/stand-ins.ts";
 export type { Source, SourceListener } from "./source.ts";
 export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
 export { TemplateFolder } from "./template-folder.ts";
-export type { ValuesReference } from "./values-from/reference.ts";
+export type { ValuesReference, VariablesReference } from "./values-from/reference.ts";
 export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.ts";
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";

@@ -14,7 +14,7 @@ import {
   PRUNE_CONFIRM,
   ROLLBACK_AFTER_ANNOTATION,
 } from "../../object/index.ts";
-import { referenceFields, type ValuesReference } from "../values-from/reference.ts";
+import { referenceFields, type ValuesReference, type VariablesReference } from "../values-from/reference.ts";
 import { parseTargetPath, type Target } from "../values-from/target-path.ts";
 
 /** The `apiVersion` of a descriptor. */
@@ -32,6 +32,11 @@ export interface Descriptor {
     readonly manifests?: readonly string[];
     readonly chart?: string;
     readonly kustomize?: string;
+    /** The name of a chart's Helm release. Read it with {@link releaseNameOf}, which knows the default. */
+    readonly releaseName?: string;
+    /** Variables for manifests and kustomizations. Either field turns substitution on, even if it is empty. */
+    readonly substitute?: Readonly<Record<string, string>>;
+    readonly substituteFrom?: readonly VariablesReference[];
     readonly valuesFiles?: readonly string[];
     readonly valuesFrom?: readonly ValuesReference[];
     readonly values?: JsonObject | null;
@@ -64,6 +69,11 @@ export interface PackagePatch {
   readonly path?: string;
   readonly target?: JsonObject;
   readonly options?: JsonObject;
+}
+
+/** The name of a chart's Helm release: `.Release.Name`, and the release that a take-over looks for. */
+export function releaseNameOf({ metadata, spec }: Descriptor): string {
+  return spec.releaseName ?? metadata.name;
 }
 
 /** Whether rendering a package runs Helm or kustomize. */
@@ -119,19 +129,30 @@ function mapping<E extends v.ObjectEntries>(entries: E): v.StrictObjectSchema<E,
 
 /** A package name has at most 53 characters, which is Helm's limit for release names. */
 const NAME = label(53);
+const RELEASE_NAME = v.pipe(
+  v.string("must be text"),
+  v.check(
+    (name) => name.length <= 53 && name.split(".").every((part) => DNS_LABEL.test(part)),
+    'must be at most 53 lower-case letters, digits, "-" or ".", and start and end with a letter or digit',
+  ),
+);
+/** Lists the paths of the chart values that no warning calls unused, separated by commas. It is no input of a render. */
+export const IGNORE_VALUES_ANNOTATION = "keelson.dev/ignore-values";
 /** The Keelson annotations that apply to a whole package. */
 export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [
   AFTER_ANNOTATION,
   ROLLBACK_AFTER_ANNOTATION,
   PRUNE_ANNOTATION,
 ];
+/** The other annotations only affect warnings, so they are no part of a version. */
+const ALLOWED_ANNOTATIONS = [...DESCRIPTOR_ANNOTATIONS, IGNORE_VALUES_ANNOTATION];
 
 /**
  * A schema for a descriptor's labels or annotations. It rejects `keelson.dev/` keys that are not in `allowed`. Otherwise a
  * mistyped or misplaced key, such as one for a dependency or for prune protection, would be silently ignored.
  */
 function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Record<string, string>>, undefined> {
-  const message = `has no effect on a descriptor, which takes the annotations ${DESCRIPTOR_ANNOTATIONS.join(", ")}: remove it, or add it to objects with spec.patches`;
+  const message = `has no effect on a descriptor, which takes the annotations ${ALLOWED_ANNOTATIONS.join(", ")}: remove it, or add it to objects with spec.patches`;
   const key = v.pipe(
     v.string(),
     v.check((each) => !each.startsWith("keelson.dev/") || allowed.includes(each) || isMaskAnnotation(each), message),
@@ -150,7 +171,7 @@ function texts(allowed: readonly string[]): v.OptionalSchema<v.GenericSchema<Rec
 
 const ANNOTATIONS = v.optional(
   v.pipe(
-    v.unwrap(texts(DESCRIPTOR_ANNOTATIONS)),
+    v.unwrap(texts(ALLOWED_ANNOTATIONS)),
     v.forward(
       v.check(
         (all: Record<string, string>) => (all[PRUNE_ANNOTATION] ?? PRUNE_CONFIRM) === PRUNE_CONFIRM,
@@ -204,6 +225,14 @@ const IMAGE = mapping({
   ...v.entriesFromList(["newName", "newTag", "tagSuffix", "digest"], OPTIONAL_TEXT),
 });
 
+const VARIABLES = v.pipe(
+  v.custom<JsonObject>(isJsonObject, "must be a mapping: write {} for no variables"),
+  v.record(
+    v.pipe(v.string(), v.regex(/^[A-Za-z_]\w*$/, 'must be letters, digits or "_", and not start with a digit')),
+    TEXT,
+  ),
+);
+
 const SPEC = v.pipe(
   mapping({
     manifests: v.exactOptional(
@@ -214,6 +243,11 @@ const SPEC = v.pipe(
     ),
     chart: v.exactOptional(CHART),
     kustomize: v.exactOptional(PATH),
+    releaseName: v.exactOptional(RELEASE_NAME),
+    substitute: v.exactOptional(VARIABLES),
+    substituteFrom: v.exactOptional(
+      v.array(mapping(v.pick(v.object(referenceFields()), ["kind", "name", "optional"]).entries), "must be a list"),
+    ),
     valuesFiles: v.exactOptional(v.array(PATH, "must be a list of files, such as [values.yaml]")),
     valuesFrom: v.exactOptional(v.array(mapping(referenceFields()), "must be a list")),
     values: v.exactOptional(v.nullable(v.custom<JsonObject>(isJsonObject, "must be a mapping"))),
@@ -244,6 +278,17 @@ const SPEC = v.pipe(
   v.check(
     ({ chart, integers, schemaValidation }) => chart !== undefined || (integers ?? schemaValidation) === undefined,
     "has integers or schemaValidation but no chart: remove them",
+  ),
+  v.forward(
+    v.check(
+      ({ chart, releaseName }) => chart !== undefined || releaseName === undefined,
+      "is only for a chart: remove it",
+    ),
+    ["releaseName"],
+  ),
+  v.check(
+    ({ chart, substitute, substituteFrom }) => chart === undefined || (substitute ?? substituteFrom) === undefined,
+    "has substitute or substituteFrom, and a chart: use values or valuesFrom for a chart",
   ),
 );
 

@@ -15,6 +15,9 @@ export interface ValuesReference {
   readonly optional?: boolean;
 }
 
+/** An entry of `spec.substituteFrom`. Each key of the object's data is a variable. */
+export type VariablesReference = Pick<ValuesReference, "kind" | "name" | "optional">;
+
 /** @internal */
 type Optional<T> = v.ExactOptionalSchema<v.GenericSchema<T>, undefined>;
 
