@@ -26,7 +26,11 @@ export function withHelmMarks(tree: KubeObject, manifest: ManifestObject): KubeO
   if (of?.isChart !== true || isFromCrds(manifest)) return tree;
   const { metadata } = tree;
   const labels = { ...metadata.labels, [MANAGED_BY]: "Helm" };
-  const annotations = { ...metadata.annotations, [RELEASE_NAME]: of.name, [RELEASE_NAMESPACE]: of.namespace };
+  const annotations = {
+    ...metadata.annotations,
+    [RELEASE_NAME]: of.releaseName ?? of.name,
+    [RELEASE_NAMESPACE]: of.namespace,
+  };
   return { ...tree, metadata: { ...metadata, labels, annotations } };
 }
 

@@ -53,6 +53,8 @@ export interface RenderDetails {
    */
   readonly owesUpgrade?: boolean | undefined;
   readonly namespace: string;
+  /** The name of a chart's Helm release, if it differs from that of the package. */
+  readonly releaseName?: string | undefined;
   readonly warnings?: readonly string[] | undefined;
   readonly chart?: ChartVersion | undefined;
   /**

@@ -8,7 +8,8 @@ import type { ManifestObject, PackageRef } from "./snapshot.ts";
  * body is parsed.
  */
 export function inPackage(manifest: ManifestObject, of: PackageRef): ManifestObject {
-  return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode])) }, of);
+  const release = of.releaseName === undefined ? [] : [of.releaseName];
+  return withPackage({ ...manifest, digest: detach(digestOf([manifest.digest, of.name, of.mode, ...release])) }, of);
 }
 
 /**

@@ -84,6 +84,8 @@ export interface PackageRef {
   readonly mode: "Reconcile" | "EnsureExists";
   /** Set if the object comes from a chart. This flag is not part of any digest. */
   readonly isChart?: true;
+  /** The name of the chart's Helm release, if it differs from `name`. */
+  readonly releaseName?: string;
 }
 
 /** One manifest file of a directory, as it was last read. */

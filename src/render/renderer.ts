@@ -13,6 +13,7 @@ import {
   isFromCrds,
   manifestPaths,
   mayHaveEncodedCiphertext,
+  ownReleaseName,
   withStandIns,
   withSubcharts,
 } from "../source/index.ts";
@@ -235,7 +236,9 @@ async function finish(built: readonly ManifestObject[], found: TreePackage, work
     return { objects: all.map((object) => inPackage(object, ref)), hooks: [], warnings: [...warnings, ...unwarned] };
   }
   const isHook = (object: ManifestObject): boolean => object.hooks !== undefined && !isFromCrds(object);
-  const [ofChart, hooks] = [{ ...ref, isChart: true } as const, all.filter(isHook)];
+  const releaseName = ownReleaseName(found.descriptor);
+  const ofChart: PackageRef = { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
+  const hooks = all.filter(isHook);
   const rollbackHooks = hooks.flatMap(({ hooks: events = [], kind, name }) =>
     events.filter((event) => event.endsWith("-rollback")).map((event) => `${event} ${kind} ${name}`),
   );

@@ -71,6 +71,7 @@ export {
   pathInPackage,
   unreadFiles,
 } from "./packages/named-paths.ts";
+export { ownReleaseName, type ReleaseRef, releaseOf } from "./packages/release.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";

@@ -2,7 +2,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { type Command, DIRECTORY_OPERAND, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Takes over the objects of a kubectl ApplySet, or allows an add-on to take over the Helm release of the same name. */
+/** Takes over the objects of a kubectl ApplySet, or allows an add-on to take over its Helm release. */
 export const adoptCommand: Command = {
   kind: "backed",
   name: "adopt",
@@ -52,14 +52,14 @@ export const adoptCommand: Command = {
     if (what.parent.startsWith("helm/")) {
       const accepted = await operations.adoptRelease(
         settings,
-        { ...what, ignoresManager, name: what.parent.slice("helm/".length) },
+        { ...what, ignoresManager, hasDirectory: operands[1] !== undefined, name: what.parent.slice("helm/".length) },
         io,
       );
-      const { package: name, release } = accepted;
+      const { package: name, release, releaseName = name } = accepted;
       const subject =
         release === undefined
           ? `The existing objects of ${name}, which have no Helm release,`
-          : `Helm release ${release.namespace}/${name}, revision ${release.revision},`;
+          : `Helm release ${release.namespace}/${releaseName}, revision ${release.revision},`;
       const how = ignoresManager
         ? "even if Flux or Argo CD manages the objects, but only if nothing differs"
         : "as an upgrade, if anything differs";

@@ -1,10 +1,16 @@
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { findReleases, NO_RELEASE, namesOf, writePackageRequest } from "../../controllers/addon/index.ts";
+import {
+  findReleases,
+  loadOverrides,
+  NO_RELEASE,
+  namesOf,
+  writePackageRequest,
+} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { commandSource, type OperationIo, requesterOf, withClient } from "../../setup/index.ts";
-import { findPackages } from "../../source/index.ts";
+import { findPackages, ownReleaseName, type ReleaseRef, releaseOf } from "../../source/index.ts";
 import { type HistoryPorts, historyPorts, readSetIfReadable } from "../history/history-ports.ts";
 import { findStatus } from "../status/stored-status.ts";
 
@@ -16,6 +22,8 @@ export interface PackageRequestReport {
   readonly package: string;
   /** The Helm release that the package may take over; absent if the package's objects belong to no Helm release. */
   readonly release?: { readonly namespace: string; readonly revision: number };
+  /** The name of that release, if it differs from the package's. */
+  readonly releaseName?: string;
 }
 
 /** Asks the leader, or the next `keelson apply`, to render a package again. */
@@ -52,13 +60,21 @@ export function adoptRelease(
     name,
     isDryRun,
     ignoresManager = false,
-  }: { readonly name: string; readonly isDryRun: boolean; readonly ignoresManager?: boolean },
+    hasDirectory = false,
+  }: {
+    readonly name: string;
+    readonly isDryRun: boolean;
+    readonly ignoresManager?: boolean;
+    /** The user has named the source, so its files say which release the package has, and not the status. */
+    readonly hasDirectory?: boolean;
+  },
   io: OperationIo,
 ): Promise<PackageRequestReport> {
   return withClient(settings, io, async (client) => {
-    const { namespace } = settings.kubectl;
-    const releases = /^[a-z0-9][-.a-z0-9]*$/.test(name)
-      ? await findReleases({ name, namespace }, { client, signal: io.signal })
+    const own = await ownReleaseOf(name, { client, settings, hasDirectory }, io);
+    const wanted = own ?? { name, namespace: settings.kubectl.namespace };
+    const releases = /^[a-z0-9][-.a-z0-9]*$/.test(wanted.name)
+      ? await findReleases(wanted, { client, signal: io.signal })
       : [];
     const namespaces = [...new Set(releases.map(({ newest }) => newest.namespace))];
     if (namespaces.length > 1)
@@ -69,7 +85,7 @@ export function adoptRelease(
     const [release] = releases;
     if (release === undefined && !(await mayBeWaiting(name, { client, settings }, io)))
       throw notFound(
-        `there is no Helm release ${name}, and no package of that name waits; it may be taken over already: see keelson status. If only a plan has seen the package, add its directory: keelson adopt helm/${name} DIR`,
+        `there is no Helm release ${wanted.name}, and no package ${own ? name : "of that name"} waits; it may be taken over already: see keelson status. If only a plan has seen the package, add its directory: keelson adopt helm/${name} DIR`,
       );
     const request = ignoresManager
       ? ({ request: "ignoreManager", addon: name } as const)
@@ -77,8 +93,31 @@ export function adoptRelease(
     if (!isDryRun)
       await writePackageRequest(client, namesOf(settings.set), { ...(await statement(client, io)), ...request });
     const newest = release?.newest;
-    return { package: name, ...(newest && { release: { namespace: newest.namespace, revision: newest.version } }) };
+    return {
+      package: name,
+      ...(newest && { release: { namespace: newest.namespace, revision: newest.version } }),
+      ...(newest && own && { releaseName: own.name }),
+    };
   });
+}
+
+/** A package's release, if its name differs from the package's. */
+async function ownReleaseOf(
+  name: string,
+  { client, settings, hasDirectory }: { client: KubeClient; settings: Settings; hasDirectory: boolean },
+  io: OperationIo,
+): Promise<ReleaseRef | undefined> {
+  const { report } = await findStatus({ client, set: settings.set, signal: io.signal });
+  const known = report?.addons?.find((addon) => addon.name === name);
+  if (known !== undefined && !hasDirectory) return known.release;
+  const source = commandSource(settings, io);
+  source.select?.(settings.environment ?? report?.environment ?? []);
+  const files = await source.load(io.signal);
+  const { layersOf, readOverrides, overrideAddons } = await loadOverrides();
+  const { found } = overrideAddons(files, readOverrides(layersOf(files)).overrides, { isPartial: true });
+  const written = found.find((each) => each.name === name);
+  if (written?.kind !== "valid") return known?.release;
+  return ownReleaseName(written.descriptor) === undefined ? undefined : releaseOf(written.descriptor);
 }
 
 /**

@@ -19,6 +19,7 @@ import {
   pathInPackage,
   unusablePaths,
 } from "./named-paths.ts";
+import { releaseConflict } from "./release-conflict.ts";
 import { describeUnreadManifest, unreadManifests } from "./unread-manifests.ts";
 
 /** A package folder, with the result of reading its files. */
@@ -86,7 +87,7 @@ export function findPackages(
     const each = packageIn(snapshot, folder, { known, edit });
     if (each !== undefined) found.push(each);
   }
-  return found.map((each) => withFilesAsInput(withoutTwin(each, found), snapshot));
+  return found.map((each) => withFilesAsInput(withoutTwin(each, found, snapshot), snapshot));
 }
 
 /**
@@ -341,11 +342,14 @@ function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }
 
-function withoutTwin(found: FoundPackage, all: readonly FoundPackage[]): FoundPackage {
+function withoutTwin(found: FoundPackage, all: readonly FoundPackage[], snapshot: ManifestSnapshot): FoundPackage {
+  if (found.kind === "invalid") return found;
   const twin = all.find((other) => other !== found && other.name === found.name);
-  if (twin === undefined || found.kind === "invalid") return found;
-  const message = `the package in ${twin.folder}/ is also named ${found.name}: rename or remove one of them`;
-  return invalid(found.folder, found.name, [packageProblem(found.folder, { message })]);
+  const error =
+    twin === undefined
+      ? releaseConflict(found, all, snapshot)
+      : { message: `the package in ${twin.folder}/ is also named ${found.name}: rename or remove one of them` };
+  return error === undefined ? found : invalid(found.folder, found.name, [packageProblem(found.folder, error)]);
 }
 
 function invalid(folder: string, name: string | undefined, problems: readonly Problem[]): InvalidPackage {

@@ -10,9 +10,10 @@ import type { PackageFiles } from "../directory/package-tree.ts";
 import { readChartArchive, withSubcharts } from "./chart-archive.ts";
 import { chartFolder, HELMIGNORE, isStrayFile } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
-import { type Descriptor, releaseNameOf } from "./descriptor.ts";
+import type { Descriptor } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
 import { kustomizationIn, manifestPaths } from "./named-paths.ts";
+import { ownReleaseName } from "./release.ts";
 
 /** The two digests of a package's files. */
 export interface InputDigests {
@@ -101,7 +102,7 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitt
     images: spec.images ?? [],
     skipsCrds: spec.crds === "Skip",
     // Later fields count only if they are used, so that the digests of other packages stay the same.
-    ...(releaseNameOf(descriptor) !== metadata.name && { releaseName: spec.releaseName }),
+    ...(ownReleaseName(descriptor) && { releaseName: spec.releaseName }),
     ...(spec.schemaValidation === "Skip" && { skipsSchema: true }),
     ...(spec.integers?.length && { integers: [...new Set(spec.integers)].sort() }),
   };

@@ -68,7 +68,7 @@ export function missingNamespaces(
   const present = new Set([...SYSTEM_NAMESPACES, ...declared.map(({ name }) => name)]);
   return packages.flatMap(({ folder, objects: [first] }) => {
     if (first?.package === undefined || present.has(first.package.namespace)) return [];
-    const { isChart: _, ...ref } = first.package;
+    const { isChart: _, releaseName: __, ...ref } = first.package;
     present.add(ref.namespace);
     const metadata = { name: ref.namespace, labels: { [MODE_LABEL]: "EnsureExists" } };
     const text = JSON.stringify({ apiVersion: "v1", kind: "Namespace", metadata });

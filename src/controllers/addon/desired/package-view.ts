@@ -1,6 +1,6 @@
 import type { Digest, ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
-import type { PackageContent } from "../../../source/index.ts";
+import type { PackageContent, ReleaseRef } from "../../../source/index.ts";
 
 /**
  * One package of this node's source, and what the state says about it. `objects` are those of the render that fits its
@@ -26,6 +26,8 @@ export interface PackageView extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** The chart version that is not active yet, because it waits for its `pre-*` hooks or has not been rendered. */
   readonly nextChart?: ChartVersion | undefined;
+  /** The Helm release that the files name, if its name differs from the package's. */
+  readonly release?: ReleaseRef | undefined;
   /** The earliest expiry time of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
 }

@@ -22,6 +22,7 @@ import { inheriting, liveSources, storedSources, withKeptValues } from "./kept-v
 import { missingFrom } from "./object-identity.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
+import { isOtherRelease } from "./release-change.ts";
 import type { StepContext } from "./step.ts";
 import { lastRender, loadRender } from "./stored-render.ts";
 import { returnToAdopted, takeOver } from "./take-over.ts";
@@ -42,7 +43,7 @@ export interface Change extends StepContext {
 
 /** What has run before the change. */
 interface Past {
-  /** The render that an upgrade would follow. Undefined if there is none in the package's namespace. */
+  /** The render that an upgrade would follow. Undefined if there is none of the package's release. */
   readonly stored: Stored | undefined;
   readonly ran: Render | undefined;
   readonly isUpgrade: boolean;
@@ -114,12 +115,14 @@ function isUnfinished(render: Stored | undefined): boolean {
 }
 
 async function pastOf(change: Change): Promise<Past> {
-  const { addon, found, ports, signal } = change;
+  const { addon, found, ports, client, signal } = change;
   const stored = addon.isUninstalled === true ? undefined : precedingRender(change);
   const ran = await loadRender(stored, ports.view.bodies, signal);
   // If the state was lost, objects that run show that the install hooks have run.
   if (stored === undefined || ran === undefined)
     return { stored, ran, isUpgrade: addon.renders.length === 0 && isRunning(change) };
+  if (await isOtherRelease(ran, found, { client, signal, accepted: acceptedRelease(change) }))
+    return { stored: undefined, ran: undefined, isUpgrade: false };
   // An upgrade would skip the post-install hooks that have not succeeded.
   const isRepeated = stored.input === found.input && !stored.isUpgrade && isUnfinished(stored);
   const isGone =

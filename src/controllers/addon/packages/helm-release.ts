@@ -122,7 +122,7 @@ export async function findReleases({ name, namespace }: ReleaseName, term: Readi
 }
 
 /** Reads a release; undefined if Helm has none of this name and namespace. */
-export async function readRelease(of: ReleaseName, term: Term): Promise<HelmRelease | undefined> {
+export async function readRelease(of: ReleaseName, term: Reading): Promise<HelmRelease | undefined> {
   const [release] = await findReleases(of, term);
   if (release === undefined) return undefined;
   const { secrets, newest } = release;
@@ -142,6 +142,8 @@ export async function readRelease(of: ReleaseName, term: Term): Promise<HelmRele
 /**
  * Takes ownership of a Helm release's objects, and moves the release's Secrets to backups that Helm does not list.
  * Idempotent.
+ *
+ * @param name the package's name
  */
 export async function takeRelease(
   name: string,
@@ -149,7 +151,7 @@ export async function takeRelease(
   term: Term & { readonly manager: string },
 ): Promise<void> {
   try {
-    await moveRelease(name, render, term);
+    await moveRelease(render.releaseName ?? name, render, term);
   } catch (cause) {
     if (!isKeelsonError(cause) || isAborted(cause)) throw cause;
     const message = `the take-over has not finished and is retried; the existing objects keep running: ${cause.message}`;
@@ -250,7 +252,10 @@ function writersOf({ metadata }: KubeObject): readonly string[] {
 }
 
 /** The k3s HelmChart that manages a release, if any. k3s runs the Helm CLI, so the field manager does not identify it. */
-async function k3sController({ name, namespace }: ReleaseName, { client, signal }: Term): Promise<string | undefined> {
+async function k3sController(
+  { name, namespace }: ReleaseName,
+  { client, signal }: Reading,
+): Promise<string | undefined> {
   const resource = await client.discovery.preferred({ group: "helm.cattle.io", kind: "HelmChart" }, signal);
   if (resource === undefined) return undefined;
   for await (const { objects } of client.list(resource, { fieldSelector: `metadata.name=${name}`, signal })) {

@@ -5,6 +5,7 @@ import {
   confidentialValues,
   hasStrayFiles,
   mergedInputOf,
+  ownReleaseName,
   type PackageWithValues,
   referencesOf,
 } from "../../../source/index.ts";
@@ -54,11 +55,13 @@ export function withStoredInput(found: IdentifiedPackage, addon: Addon | undefin
 export function detailsOf(found: IdentifiedPackage): RenderDetails {
   const { folder, input, legacyInput, merged, optionalValues, tree, descriptor } = found;
   const { namespace } = descriptor.metadata;
+  const releaseName = ownReleaseName(descriptor);
   return {
     folder,
     input,
     legacyInput,
     namespace,
+    ...(releaseName !== undefined && { releaseName }),
     merged: merged === input ? undefined : merged,
     files: tree?.size,
     optionalValues,

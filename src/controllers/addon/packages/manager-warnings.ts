@@ -136,7 +136,7 @@ export class ManagerWarnings {
   async #chartsToCheck({ charts, touched }: Suspects, reading: Reading): Promise<readonly RunningChart[]> {
     const { HelmRelease, HelmChart } = MANAGER_KINDS;
     if (charts.length === 0 || (await servesAny([HelmRelease, HelmChart], reading))) return charts;
-    return charts.filter(({ name }) => touched.includes(name) || this.#current.some(([addon]) => addon === name));
+    return charts.filter(({ addon }) => touched.includes(addon) || this.#current.some(([name]) => name === addon));
   }
 
   #suspects(): Suspects {
@@ -158,9 +158,11 @@ export class ManagerWarnings {
     const charts = [...this.#ports.stored().addons].flatMap(([name, addon]) => {
       const details = activeRender(addon)?.details;
       const isRunning = addon.adopted === undefined && view.state.addons.get(name)?.settings.mode !== "Unmanaged";
-      return isRunning && details?.chart !== undefined ? [{ name, namespace: details.namespace }] : [];
+      return isRunning && details?.chart !== undefined
+        ? [{ addon: name, name: details.releaseName ?? name, namespace: details.namespace }]
+        : [];
     });
-    return { marked, charts, inSync, touched: charts.flatMap(({ name }) => (written.has(name) ? name : [])) };
+    return { marked, charts, inSync, touched: charts.flatMap(({ addon }) => (written.has(addon) ? addon : [])) };
   }
 }
 

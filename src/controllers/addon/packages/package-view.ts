@@ -7,7 +7,9 @@ import {
   chartOfPackage,
   type FoundPackage,
   keptValuesOf,
+  ownReleaseName,
   packageProblem,
+  releaseOf,
   renderManifests,
   unreadWarnings,
 } from "../../../source/index.ts";
@@ -86,6 +88,7 @@ export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView 
     hook: startedHook(facts),
     chart: (active ?? next)?.chart,
     nextChart: (active && next?.chart) ?? (stored?.input === found.input ? undefined : chartOfPackage(found)),
+    release: written.kind === "valid" && ownReleaseName(written.descriptor) ? releaseOf(written.descriptor) : undefined,
     annotations: written.kind === "valid" ? written.annotations : undefined,
     blank: (next ?? active)?.blank?.map((file) => found.folder + file.slice((next ?? active)?.folder.length)),
     expiresAt: active?.expiry?.at,

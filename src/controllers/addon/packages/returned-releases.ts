@@ -20,6 +20,8 @@ const UNMANAGED = "helmcharts.helm.cattle.io/unmanaged";
 
 /** A chart that Keelson runs. */
 export interface RunningChart {
+  readonly addon: string;
+  /** The name of its release. */
   readonly name: string;
   readonly namespace: string;
 }
@@ -44,7 +46,7 @@ export async function returnedReleases(
       [
         ...helmReleases.filter((each) => installs(each, chart)).map(describeHelmRelease),
         ...helmCharts.filter((each) => k3sInstalls(each, chart)).map(describeHelmChart),
-      ].map((message): AddonWarning => [chart.name, message]),
+      ].map((message): AddonWarning => [chart.addon, message]),
     ),
   ];
 }
@@ -57,7 +59,7 @@ async function releasesOf(charts: readonly RunningChart[], reading: Reading): Pr
     );
     for (const { storage } of found.filter(({ newest }) => newest.info.status !== "uninstalled"))
       warnings.push([
-        chart.name,
+        chart.addon,
         `Helm has a release ${chart.namespace}/${chart.name} again, and helm uninstall would now uninstall the package. Stop what installs it, and then delete only its record: kubectl delete secret -n ${storage} -l owner=helm,name=${chart.name}`,
       ]);
   }

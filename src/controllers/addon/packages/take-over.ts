@@ -6,7 +6,7 @@ import type { Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { digestOf, type KubeObject, parseJson, withoutManagerMarks } from "../../../object/index.ts";
 import { firstExpiry, withMasksOf } from "../../../render/index.ts";
-import { chartValues, isFromCrds, type ValidPackage } from "../../../source/index.ts";
+import { chartValues, isFromCrds, releaseNameOf, releaseOf, type ValidPackage } from "../../../source/index.ts";
 import {
   backupName,
   type HelmRelease,
@@ -37,7 +37,7 @@ export async function takeOver(
   found: ValidPackage,
   context: TakeOverContext,
 ): Promise<readonly Outcome[] | undefined> {
-  const release = await readRelease(found.descriptor.metadata, context);
+  const release = await readRelease(releaseOf(found.descriptor), context);
   const candidate = await (release ? fromRelease(release, found, context) : fromObjects(installation, found, context));
   if (candidate === undefined) return undefined;
   const { render, runs, isInstalled } = candidate;
@@ -67,7 +67,7 @@ export async function takeOver(
   };
   const details = {
     expiry: firstExpiry(objects),
-    adopted: backupOf(found.name, release),
+    adopted: backupOf(releaseNameOf(found.descriptor), release),
     isFailedInstall: !isInstalled,
   };
   return [
@@ -161,7 +161,7 @@ async function fromRelease(release: HelmRelease, found: ValidPackage, context: T
   const { renders } = context;
   const { deployed, newest, storage, controller, writers } = release;
   const { name, version, appVersion } = (deployed ?? newest).chart.metadata;
-  const subject = `the Helm release ${newest.namespace}/${found.descriptor.metadata.name} (${name} ${version})`;
+  const subject = `the Helm release ${newest.namespace}/${releaseNameOf(found.descriptor)} (${name} ${version})`;
   const isElsewhere = storage !== newest.namespace;
   const isUnfinished = !isDeployed(release);
   const obstacles = [

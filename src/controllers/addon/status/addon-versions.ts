@@ -10,7 +10,10 @@ import type { AddonStatus } from "./status-reports.ts";
 import { differences } from "./waiting.ts";
 
 /** The fields of an add-on's status that name versions. */
-export type VersionReport = Pick<AddonStatus, "version" | "nextVersion" | "chart" | "nextChart" | "incomplete">;
+export type VersionReport = Pick<
+  AddonStatus,
+  "version" | "nextVersion" | "chart" | "nextChart" | "release" | "incomplete"
+>;
 
 /** The chart of an add-on's active version, or of its first one while that is being installed. */
 export function activeChart(addon: Addon | undefined): ChartVersion | undefined {
@@ -25,7 +28,11 @@ export function versionReport(
 ): VersionReport {
   const addon = view.state.addons.get(name);
   const [chart, newest] = [activeChart(addon), files?.nextChart ?? files?.chart];
-  const charts = { ...(chart && { chart }), ...(newest && !equalJson(newest, chart) && { nextChart: newest }) };
+  const charts = {
+    ...(chart && { chart }),
+    ...(newest && !equalJson(newest, chart) && { nextChart: newest }),
+    ...(files?.release && { release: files.release }),
+  };
   const version = chart?.version ?? versionOfObjects(rows.map(({ desired }) => desired.manifest));
   if (version === undefined || addon === undefined) return charts;
   const before = stillRunning(view, addon);

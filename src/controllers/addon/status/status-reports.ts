@@ -232,6 +232,8 @@ export interface AddonStatus extends Addon {
    * back.
    */
   readonly nextChart?: ChartVersion;
+  /** The Helm release that the source names with `spec.releaseName`. Absent if the release has the package's name. */
+  readonly release?: { readonly name: string; readonly namespace: string };
   /**
    * Warnings about a patch that matches nothing, a certificate that expires soon, a chart that needs `keelson refresh`, a
    * stuck Pod, or an upgrade without automatic rollback.
