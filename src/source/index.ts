@@ -75,7 +75,7 @@ export { ownReleaseName, type ReleaseRef, releaseOf } from "./packages/release.t
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";
-export { describeValueSources, valueLeaves } from "./packages/value-sources.ts";
+export { describeValueSources, sourcedValues, valueLeaves } from "./packages/value-sources.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
 export { isFromCrds, missingNamespaces, renderManifests, withPackages } from "./packages/with-packages.ts";
 export { confidentialValues } from "./sops/confidential-values.ts";
