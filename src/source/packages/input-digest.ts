@@ -13,6 +13,7 @@ import { chartValues } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
 import { kustomizationIn, manifestPaths } from "./named-paths.ts";
+import { ownReleaseName } from "./release.ts";
 
 /** The two digests of a package's files. */
 export interface InputDigests {
@@ -101,6 +102,7 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitt
     images: spec.images ?? [],
     skipsCrds: spec.crds === "Skip",
     // Later fields count only if they are used, so that the digests of other packages stay the same.
+    ...(ownReleaseName(descriptor) && { releaseName: spec.releaseName }),
     ...(spec.schemaValidation === "Skip" && { skipsSchema: true }),
     ...(spec.integers?.length && { integers: [...new Set(spec.integers)].sort() }),
   };
