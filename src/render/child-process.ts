@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { abortError, throwIfAborted } from "../async/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { Environment } from "../kube/index.ts";
@@ -45,13 +45,16 @@ export function runProgram(
 ): Promise<string> {
   throwIfAborted(signal);
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { cwd, env });
+    // The limits must cover the Helm that kustomize starts. A process group of their own lets one signal end both.
+    const startsHelm = args.includes("--enable-helm");
+    const child = spawn(command, args, { cwd, env, detached: startsHelm });
     // Close the child's stdin. The stdio option "ignore" would have the same effect, but needs /dev/null.
     child.stdin.destroy();
     let [stdout, stderr] = ["", ""];
     let failure: Error | undefined;
     const kill = (error: Error): void => {
       failure ??= error;
+      if (startsHelm) killGroup(child.pid);
       child.kill("SIGKILL");
       // Close the pipes too. If the program is a wrapper script, its own child processes would keep them open.
       child.stdout.destroy();
@@ -67,7 +70,8 @@ export function runProgram(
     const onAbort = (): void => kill(abortError(signal));
     const deadline = setTimeout(() => exceeded(`ran longer than ${limits.timeMs / 1000} s`), limits.timeMs);
     const poll = setInterval(() => {
-      if (residentBytes(child.pid) > limits.residentBytes)
+      const processes = [child.pid, ...(startsHelm ? childrenOf(child.pid) : [])];
+      if (processes.some((pid) => residentBytes(pid) > limits.residentBytes))
         exceeded(`used more than ${limits.residentBytes / MIB} MiB of memory`);
     }, MEMORY_POLL_MS);
     signal.addEventListener("abort", onAbort);
@@ -110,6 +114,26 @@ function errorIn(stderr: string): string {
     .replace(/^Error: /, "")
     .replace(/^Use --debug flag.*$/m, "")
     .trim();
+}
+
+function killGroup(leader: number | undefined): void {
+  try {
+    if (leader !== undefined) process.kill(-leader, "SIGKILL");
+  } catch {
+    // All its processes have ended.
+  }
+}
+
+/** Linux lists a child under the thread that started it. */
+function childrenOf(pid: number | undefined): readonly number[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`).flatMap((thread) =>
+      (readFileSync(`/proc/${pid}/task/${thread}/children`, "utf8").match(/\d+/g) ?? []).map(Number),
+    );
+  } catch {
+    // The process or one of its threads has exited, or this is not Linux.
+    return [];
+  }
 }
 
 function residentBytes(pid: number | undefined): number {

@@ -1,36 +1,97 @@
 import { posix } from "node:path";
-import { documentsOf, type ManifestObject } from "../manifest/index.ts";
-import { isSharedPath, kustomizationIn, type PackageFiles, pathsAt, readKustomization } from "../source/index.ts";
+import { isKeelsonError, KeelsonError } from "../errors/index.ts";
+import { documentsOf } from "../manifest/index.ts";
+import {
+  chartVersionOf,
+  isSharedPath,
+  kustomizationIn,
+  type PackageFiles,
+  pathsAt,
+  readKustomization,
+  withSubcharts,
+} from "../source/index.ts";
+import { ChartText } from "./chart-text.ts";
+import { type ChartContext, type LoadedChart, type RenderedChart, requireHelm4 } from "./helm.ts";
+import { capabilitiesOf, placeCharts, type StoredChart, storedCharts, withoutHelmCommand } from "./kustomize-charts.ts";
 import { rejectMergeConflict } from "./leftovers.ts";
 import { parseOutput } from "./output.ts";
 import type { SecretValues } from "./secret-values.ts";
-import type { Workspace } from "./workspace.ts";
+import { commandOf, type Workspace } from "./workspace.ts";
 
-/** Runs `kustomize build` on a folder of a package. */
-export async function buildKustomization(
-  { folder, tree, kustomize }: { readonly folder: string; readonly tree: PackageFiles; readonly kustomize: string },
+/** A package whose source is a kustomization. */
+interface KustomizedPackage {
+  readonly folder: string;
+  readonly tree: PackageFiles;
+  readonly kustomize: string;
+}
+
+type Reads = ReturnType<typeof readKustomization>;
+
+/** Runs `kustomize build` on a folder of a package. With `helmCharts`, the result names the first of their charts. */
+export async function renderKustomization(
+  found: KustomizedPackage,
+  { client }: ChartContext,
   workspace: Workspace,
-): Promise<readonly ManifestObject[]> {
-  const file = kustomizationIn(tree, kustomize) ?? kustomize;
-  const { files, leavesFolder, errors } = readKustomization(tree, file);
-  // kustomize itself would follow a path that is remote or leaves the source.
-  if (errors[0] !== undefined) throw errors[0];
-  for (const path of files.keys()) {
+): Promise<Pick<RenderedChart, "objects"> & Partial<RenderedChart>> {
+  const { folder, tree } = found;
+  const { file, reads } = checkedReads(found);
+  for (const path of reads.files.keys()) {
     const bytes = tree.get(path)?.read();
     if (bytes !== undefined) rejectMergeConflict(path, bytes);
   }
   const place = placeInWorkspace(folder, tree);
   await workspace.copy(new Map([...tree].map(([path, content]) => [posix.join(place, path), content])));
-  const flags = leavesFolder ? ["--load-restrictor", "LoadRestrictionsNone"] : [];
+  const flags = reads.leavesFolder ? ["--load-restrictor", "LoadRestrictionsNone"] : [];
+  const charts = storedCharts(reads.charts, tree);
+  if (charts.length > 0) {
+    await requireHelm4(workspace);
+    const capabilities = await capabilitiesOf(client, workspace);
+    await placeCharts(charts, { tree, copy: posix.join("package", place), capabilities }, workspace);
+    flags.push("--enable-helm", `--helm-command=${commandOf(workspace.settings, "helm")}`);
+  }
   try {
-    return await parseOutput(
+    const objects = await parseOutput(
       await workspace.run("kustomize", ["build", `./package/${posix.join(place, posix.dirname(file))}`, ...flags]),
       `${folder}/${file}`,
+      { isHelm: charts.length > 0 },
     );
+    if (charts.length === 0) return { objects };
+    const { chart, files } = asOneChart(charts, reads, tree);
+    const { readsCluster, usesRevision, mayGenerate } = new ChartText(withSubcharts(files), {});
+    return { objects, chart, traits: { readsCluster, usesRevision, mayGenerate, looksUp: false, promised: [] } };
   } catch (error) {
     collectSecrets(tree, workspace.secrets);
-    throw error;
+    if (charts.length === 0 || !isKeelsonError(error, "InvalidTemplate")) throw error;
+    throw new KeelsonError(error.code, withoutHelmCommand(error.message));
   }
+}
+
+/** The text that Helm may execute for a kustomization with `helmCharts`, in the form of one chart. */
+export function loadKustomizedCharts(found: KustomizedPackage): LoadedChart {
+  const { reads } = checkedReads(found);
+  return asOneChart(storedCharts(reads.charts, found.tree), reads, found.tree);
+}
+
+/** The charts become subcharts. The values are among the files, because `tpl` can execute them. */
+function asOneChart(charts: readonly StoredChart[], reads: Reads, tree: PackageFiles): LoadedChart {
+  const valuesFiles = reads.references.filter(({ field }) => field.startsWith("helmCharts."));
+  const values = [
+    ...charts.map(({ file }) => file),
+    ...valuesFiles.map(({ file, written }) => posix.join(posix.dirname(file), written)),
+  ];
+  const files = new Map([
+    ...values.map((path, at) => [`values-${at}.yaml`, tree.get(path)?.read() ?? new Uint8Array()] as const),
+    ...charts.flatMap((chart, at) => [...chart.files].map(([path, bytes]) => [`charts/${at}/${path}`, bytes] as const)),
+  ]);
+  return { chart: chartVersionOf(charts[0]?.files.get("Chart.yaml")), base: ".", files };
+}
+
+function checkedReads({ tree, kustomize }: KustomizedPackage): { readonly file: string; readonly reads: Reads } {
+  const file = kustomizationIn(tree, kustomize) ?? kustomize;
+  const reads = readKustomization(tree, file);
+  // kustomize itself would follow a path that is remote or leaves the source.
+  if (reads.errors[0] !== undefined) throw reads.errors[0];
+  return { file, reads };
 }
 
 /**
@@ -55,4 +116,14 @@ function collectSecrets(tree: PackageFiles, secrets: SecretValues): void {
     const pairs = [...pathsAt(documents, "secretGenerator.literals"), ...contents.flatMap((text) => text.split("\n"))];
     secrets.addValues([contents, pairs.map((pair) => pair.slice(pair.indexOf("=") + 1))], true);
   }
+}
+
+/** Like {@link renderKustomization}, for a caller that cannot run the hooks of `helmCharts`. */
+export async function buildKustomization(
+  found: KustomizedPackage,
+  workspace: Workspace,
+): Promise<RenderedChart["objects"]> {
+  const { objects, chart } = await renderKustomization(found, {}, workspace);
+  if (chart === undefined) return objects;
+  throw new KeelsonError("InvalidManifest", "helmCharts is not supported: use spec.chart with spec.patches");
 }

@@ -241,7 +241,8 @@ describe.skipIf(LACKS_PROGRAMS)("a kustomization", () => {
     ["resources: [/etc/hostname]", "is not inside the package"],
     ["resources: [empty.yaml]", "is empty"],
     ["", "is empty"],
-    ["helmCharts: [{name: a}]", "use spec.chart"],
+    ["helmCharts: [{name: a}]", "has no repo"],
+    ["helmCharts: [{name: a, repo: 'http://127.0.0.1:1', version: 1.0.0}]", "is remote: download it with keelson add"],
   ])("is rejected before the build if a base has %j", async (base, message) => {
     const files = {
       "kustomization.yaml": "resources: [base]",

@@ -35,7 +35,8 @@ const FIELDS = v.object({
           version: v.nullish(v.pipe(v.string("must be text: put it in quotes"), v.regex(/^[^/]*$/, "is no version"))),
           releaseName: WORD,
           namespace: WORD,
-          nameTemplate: WORD,
+          // Helm would run a template here with functions that reach the network.
+          nameTemplate: v.nullish(v.pipe(v.string("must be text"), v.regex(/^\w[\w.-]*$/, "must be a plain name"))),
           kubeVersion: WORD,
           apiVersions: LIST,
           valuesFile: TEXT,

@@ -29,6 +29,7 @@ import { returnToAdopted, takeOver } from "./take-over.ts";
 import type { Outcome, TakeOverContext } from "./take-over-candidate.ts";
 import { locate, locateHook, mapInParallel } from "./take-over-managers.ts";
 import { checkNewObjects } from "./take-over-wait.ts";
+import { usesHelm } from "./uses-helm.ts";
 
 /** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
 const ADOPTION_VALID_MS = 3_600_000;
@@ -75,7 +76,7 @@ async function outcomesOf(change: Change, programs: ProgramRenders): Promise<rea
   const { stored, ran, isUpgrade } = await pastOf(change);
   const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
   const context = { client, signal, renders, overridden: ports.overridden, ...requestsOf(change) };
-  const isChart = found.descriptor.spec.chart !== undefined;
+  const isChart = usesHelm(found);
   const isRefresh = request.refresh !== undefined && request.refresh !== addon.refreshed;
   const returned =
     isChart && ran?.adopted !== undefined && !isRefresh ? await returnToAdopted(ran, found, context) : undefined;

@@ -19,6 +19,7 @@ import { blankGeneratorFiles } from "./emptied-files.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
 import { identityOf } from "./object-identity.ts";
 import type { Renders } from "./take-over-candidate.ts";
+import { usesHelm } from "./uses-helm.ts";
 
 const NO_SECRETS = digestOf([]);
 
@@ -187,7 +188,7 @@ export class ProgramRenders {
   async #render(found: IdentifiedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
     const { client, signal, previous } = term;
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
-    const before = found.descriptor.spec.chart === undefined ? undefined : await this.#capabilities.read(term);
+    const before = usesHelm(found) ? await this.#capabilities.read(term) : undefined;
     const { traits, second, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&

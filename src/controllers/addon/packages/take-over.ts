@@ -37,7 +37,9 @@ export async function takeOver(
   found: ValidPackage,
   context: TakeOverContext,
 ): Promise<readonly Outcome[] | undefined> {
-  const release = await readRelease(releaseOf(found.descriptor), context);
+  const namesake = await readRelease(releaseOf(found.descriptor), context);
+  // The `helmCharts` of a kustomization were never a Helm release, so only their objects can be compared.
+  const release = found.descriptor.spec.chart === undefined ? undefined : namesake;
   const candidate = await (release ? fromRelease(release, found, context) : fromObjects(installation, found, context));
   if (candidate === undefined) return undefined;
   const { render, runs, isInstalled } = candidate;
@@ -47,7 +49,7 @@ export async function takeOver(
   const changes = runs.flatMap((run) => run.changes);
   const isUpgrade = candidate.isUpgrade || changes.length > runs.filter((run) => run.failure).length;
   if (failure !== undefined && !isUpgrade) throw failure;
-  const revision = release?.uid ?? NO_RELEASE;
+  const revision = namesake?.uid ?? NO_RELEASE;
   const isHindered = candidate.obstacles.length > 0 && context.ignoresManagers !== true;
   if ((isUpgrade || isHindered) && context.accepted !== revision)
     throw refusal(found.name, { ...candidate, isUpgrade }, changes);
