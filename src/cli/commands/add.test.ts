@@ -89,7 +89,7 @@ it.each([
   ["cni -f lfs.yaml", /lfs\.yaml.* Git LFS pointer/],
   ["cni -f values.yaml", /has values but no chart/],
   ["other -f values.yaml", /there is no package other/],
-  ["cni ./kustomized", /kustomization\.yaml is a kustomization/],
+  ["cni ./kustomized", /is a kustomization, and the package cni has none/],
   ["cni ./truncated", /b\.yaml is empty/],
   ["cni ./r1/*.json", /no file matches/],
   ["cni v1.yaml v1.yaml", /two files/],

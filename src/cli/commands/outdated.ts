@@ -25,12 +25,14 @@ export const outdatedCommand: Command = {
     const report = await operations.outdated(settings, io);
     const { printReport } = await import("../print/report.ts");
     printReport(host, options, { report, print: (each) => printOutdated(each, settings.addonPath) });
-    const isComplete = report.problems.length === 0 && report.charts.every(({ state }) => state !== "unreachable");
+    const all = [...report.charts, ...(report.nestedCharts ?? [])];
+    const isComplete = report.problems.length === 0 && all.every(({ state }) => state !== "unreachable");
     return isComplete ? EXIT.ok : EXIT.changes;
   },
 };
 
-function printOutdated({ charts, problems }: OutdatedReport, directory: string): string {
+function printOutdated({ charts: own, nestedCharts = [], problems }: OutdatedReport, directory: string): string {
+  const charts = [...own, ...nestedCharts];
   const rows = charts.map(({ addon, environment = "-", chart = "-", current = "-", newest = "-", state }) => [
     addon,
     environment,
@@ -48,7 +50,8 @@ function printOutdated({ charts, problems }: OutdatedReport, directory: string):
     ),
     ...problems.map(({ message, ...place }) => `${formatPlace(place)}: ${message}`),
   ];
-  const first = charts.find(({ state }) => state === "outdated");
+  const first = own.find(({ state }) => state === "outdated");
+  const nested = nestedCharts.find(({ state }) => state === "outdated");
   const environment = first?.environment === undefined ? "" : ` --environment ${shellQuote(first.environment)}`;
   return joinSections([
     rows.length === 0
@@ -61,6 +64,14 @@ function printOutdated({ charts, problems }: OutdatedReport, directory: string):
           [
             `To upgrade ${first.addon}:`,
             `keelson add ${first.addon} --version latest${environment} --addon-path ${shellQuote(directory)}`,
+          ],
+        ]),
+    nested === undefined
+      ? ""
+      : formatTable([
+          [
+            `To upgrade ${nested.chart} in ${nested.addon}, edit its version in helmCharts or Chart.yaml, and run:`,
+            `keelson add ${nested.addon} --addon-path ${shellQuote(directory)}`,
           ],
         ]),
   ]);

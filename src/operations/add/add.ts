@@ -14,6 +14,7 @@ import { type CurrentChart, currentChart, currentVersion, requireSuccessor } fro
 import { descriptorTree } from "./descriptor.ts";
 import { writeForEnvironment } from "./environment.ts";
 import { type Input, isChart, readInputs, rejected } from "./inputs.ts";
+import { addKustomization, isKustomization, mayLackDownloads, type Surroundings } from "./kustomization.ts";
 import {
   type AddOptions,
   type AddReport,
@@ -39,6 +40,8 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
   const values = (options.values ?? []).map(valuesFile);
   const { variants } = await loadVariants(settings, io);
   const variant = environment === undefined ? undefined : variants.find((each) => each.environment === environment);
+  if (hasNoInput(options) || options.files.some(isKustomization))
+    return addWithDownloads(options, { ...tools, root, variants }, { settings, io });
   const current = currentChart(variant?.packages.find((each) => each.name === name) ?? found);
   const { chart, previousVersion, ...source } = await nextSource(options, tools, current);
   const content = { ...source, values, variants };
@@ -64,11 +67,40 @@ export async function add(settings: Settings, options: AddOptions, io: Operation
       ...(environment === undefined && pinned.length > 0 && { pinned }),
     };
   } catch (cause) {
-    if (isKeelsonError(cause)) throw cause;
-    // The system's error message ends with a path in the temporary staging folder. Remove that path.
-    const why = messageOf(cause).replace(/, \w+ '.*/s, "");
-    throw new KeelsonError("Unreadable", `cannot write to ${folder} (see --addon-path): ${why}`, { cause });
+    throw writeError(cause, folder);
   }
+}
+
+function hasNoInput({ files, values = [], chart, version }: AddOptions): boolean {
+  return files.length + values.length === 0 && (chart ?? version) === undefined;
+}
+
+/** Adds a kustomization, or downloads the remote inputs of a package's own files. */
+async function addWithDownloads(
+  options: AddOptions,
+  surroundings: Surroundings,
+  { settings, io }: { readonly settings: Settings; readonly io: OperationIo },
+): Promise<AddReport> {
+  const { folder } = surroundings;
+  if (hasNoInput(options) && !mayLackDownloads(folder, options.name))
+    throw new KeelsonError(
+      "InvalidFlag",
+      "give FILE (manifests, a kustomization or a chart), --chart, --version, or new values with -f",
+    );
+  const { report, notes } = await addKustomization(options, surroundings).catch((cause: unknown) => {
+    throw writeError(cause, folder);
+  });
+  for (const note of notes) io.log.warn("Package {package}: {note}", { package: options.name, note });
+  await markNewPackage(report, settings, io);
+  await warnIfNotRendering(report, settings, io);
+  return report;
+}
+
+function writeError(cause: unknown, folder: string): KeelsonError {
+  if (isKeelsonError(cause)) return cause;
+  // The system's error message ends with a path in the temporary staging folder. Remove that path.
+  const why = messageOf(cause).replace(/, \w+ '.*/s, "");
+  return new KeelsonError("Unreadable", `cannot write to ${folder} (see --addon-path): ${why}`, { cause });
 }
 
 /** The new manifests or chart. A chart is checked against the package's current one. */

@@ -4,9 +4,11 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   renameSync,
+  rmdirSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -45,6 +47,16 @@ export function removeUnused(
   const removed = replaced.filter((path) => !kept.some(({ file }) => file === path) && staysInside(folder, path));
   for (const path of removed) rmSync(join(folder, path), { force: true });
   return { removed, ...(kept.length > 0 && { kept }) };
+}
+
+/** Removes the folders of deleted files, as far as they are empty. */
+export function removeEmptyFolders(folder: string, removed: readonly string[]): void {
+  const parents = new Set(removed.map((path) => posix.dirname(path)).filter((parent) => parent !== "."));
+  const empty = [...parents].filter(
+    (path) => existsSync(join(folder, path)) && readdirSync(join(folder, path)).length === 0,
+  );
+  for (const path of empty) rmdirSync(join(folder, path));
+  if (empty.length > 0) removeEmptyFolders(folder, empty);
 }
 
 /** Whether a file's parent folder is inside the package, even after following symbolic links. */

@@ -6,7 +6,8 @@ import type { ManifestObject } from "../../manifest/index.ts";
 import { loadText } from "../../manifest/index.ts";
 import { readChartArchive } from "../../render/index.ts";
 import { DESCRIPTOR_FILE, ruleFor } from "../../source/index.ts";
-import { type AddedFile, type ChartTools, chartArchive, readUserFile } from "./chart.ts";
+import { type AddedFile, type ChartTools, readUserFile } from "./chart.ts";
+import { packedChart } from "./pack-chart.ts";
 
 /** A manifest or chart archive to copy into a package. */
 export interface Input extends AddedFile {
@@ -19,7 +20,7 @@ const WILDCARD = /[*?]/;
 export async function readInputs(file: string, name: string, tools: ChartTools): Promise<readonly Input[]> {
   if (/^[a-z]+:\/\//i.test(file))
     throw rejected(`${file} is a URL: download it first, or pipe it to "keelson add ${name} -"`);
-  if (existsSync(join(file, "Chart.yaml"))) return [{ ...(await chartArchive({ chart: file }, tools)), objects: [] }];
+  if (existsSync(join(file, "Chart.yaml"))) return [{ ...(await packedChart(file, tools)), objects: [] }];
   if (isFolder(file)) return manifestsIn(file, filesBelow(file), name);
   if (file !== "-" && !existsSync(file) && WILDCARD.test(file)) return matchesOf(file, name, tools);
   const bytes = file === "-" ? await buffer(process.stdin) : readUserFile(file);
@@ -74,10 +75,7 @@ function manifestsIn(folder: string, paths: readonly string[], name: string): re
 
 function objectsOf(bytes: Buffer, file: string, name: string): readonly ManifestObject[] {
   const { objects, problems, isKustomization } = loadText(bytes, file);
-  if (isKustomization)
-    throw rejected(
-      `${file} is a kustomization: copy its folder to ${name}/ and name it in spec.kustomize of a keelson.yaml there, or pipe the output of kustomize build to "keelson add ${name} -"`,
-    );
+  if (isKustomization) throw rejected(`${file} is a kustomization: pass its own folder to keelson add ${name}`);
   if (problems[0] !== undefined) throw rejected(`${file}:${problems[0].line ?? 1}: ${problems[0].message}`);
   return objects;
 }

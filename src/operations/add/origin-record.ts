@@ -12,12 +12,23 @@ export type OriginRecord = { readonly origin: string } & (
   | { readonly sha256: string }
 );
 
-/** The record of the download at `path`. Its name starts with a dot, so that Helm does not take it for a subchart. */
+/** The record of the download at `path`. */
 export function originFile(path: string, record: OriginRecord): AddedFile {
   return {
-    path: posix.join(posix.dirname(path), `.${posix.basename(path)}.origin`),
+    path: originPath(path),
     bytes: Buffer.from(dump(record, { lineWidth: -1 })),
   };
+}
+
+/** The name of a record starts with a dot, so that Helm does not take it for a subchart. */
+export function originPath(download: string): string {
+  return posix.join(posix.dirname(download), `.${posix.basename(download)}.origin`);
+}
+
+/** The file or folder that a record describes. Undefined if the path is no record. */
+export function downloadOf(record: string): string | undefined {
+  const name = /^\.(\w.*)\.origin$/.exec(posix.basename(record))?.[1];
+  return name && posix.join(posix.dirname(record), name);
 }
 
 /** The checksum that `sha256sum` prints. */

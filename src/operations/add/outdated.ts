@@ -2,13 +2,15 @@ import { Limiter } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { describeAbsence, environmentError, type ProblemReport } from "../../controllers/addon/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
-import { compareText } from "../../object/index.ts";
+import { documentsOf } from "../../manifest/index.ts";
+import { compareText, fieldOf } from "../../object/index.ts";
 import { type OperationIo, renderSettings } from "../../setup/index.ts";
 import type { FoundPackage } from "../../source/index.ts";
 import { loadVariants } from "../offline/environment-files.ts";
 import { ChartOrigins, type OfferedVersions } from "./chart-origin.ts";
 import { isLaterVersion, newestOfMajor } from "./chart-versions.ts";
 import { type CurrentChart, currentChart, currentVersion } from "./current-chart.ts";
+import { downloadOf } from "./origin-record.ts";
 
 /**
  * The result of checking one chart for a newer version. This is either the add-on's default chart, or a chart that an
@@ -39,6 +41,11 @@ export interface OutdatedChart {
 /** The result of `keelson outdated`: the charts in the add-on directory, listed by add-on. */
 export interface OutdatedReport {
   readonly charts: readonly OutdatedChart[];
+  /**
+   * The charts that `helmCharts` or a chart's dependencies name, if Keelson has downloaded them. They are upgraded by an
+   * edit of their version, not by `keelson add --version`. Absent if there are none.
+   */
+  readonly nestedCharts?: readonly OutdatedChart[];
   /** If there are problems, `charts` may be incomplete. */
   readonly problems: readonly ProblemReport[];
 }
@@ -66,9 +73,14 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
   );
   const [origins, limiter] = [new ChartOrigins(renderSettings(settings, io), io.signal), new Limiter(REQUESTS_AT_ONCE)];
   const lookUp = lookupIn(origins);
-  const charts = await Promise.all(
-    [...own, ...others].map((chart) => limiter.run(() => withState(chart, origins, lookUp), io.signal)),
-  );
+  const check = async (listed: readonly Listed[]): Promise<readonly OutdatedChart[]> => {
+    const all = await Promise.all(
+      listed.map((chart) => limiter.run(() => withState(chart, origins, lookUp), io.signal)),
+    );
+    return all.toSorted((a, b) => compareText(a.addon, b.addon));
+  };
+  const charts = await check([...own, ...others]);
+  const nestedCharts = await check(packages.flatMap(downloadedCharts));
   const invalid = [...packages, ...asked.flatMap((each) => each.packages)].flatMap((each) =>
     each.kind === "invalid" ? each.problems : [],
   );
@@ -78,7 +90,17 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
       .flatMap(({ unknown }) => unknown)
       .map((file) => ({ file, line: 0, message: "it cannot be read, and may name a chart: see keelson lint" })),
   ];
-  return { charts: charts.toSorted((a, b) => compareText(a.addon, b.addon)), problems };
+  return { charts, ...(nestedCharts.length > 0 && { nestedCharts }), problems };
+}
+
+function downloadedCharts(found: FoundPackage): readonly Listed[] {
+  if (found.kind !== "valid" || found.tree === undefined) return [];
+  const { name: addon, tree } = found;
+  return [...tree].flatMap(([path, file]) => {
+    const [record] = tree.has(downloadOf(path) ?? "") ? documentsOf(file.read()) : [];
+    const [name, version, origin] = ["chart", "version", "origin"].map((key) => fieldOf(record, key)?.toString());
+    return name === undefined ? [] : { addon, name, version, origin };
+  });
 }
 
 function listedChart(found: FoundPackage): readonly Listed[] {

@@ -160,7 +160,8 @@ function withSource(text: string, { inputs, origin, reference }: Content): strin
   return inputs.length === 0 ? text : withPath(text, ORIGIN_PATH, origin);
 }
 
-function validDescriptor(text: string): Descriptor {
+/** Parses a `keelson.yaml` that `keelson add` has read or is about to write. */
+export function validDescriptor(text: string): Descriptor {
   const parsed = parseDescriptor(text);
   if (parsed.kind === "valid") return parsed.descriptor;
   throw rejected(`invalid package: ${parsed.kind === "invalid" ? parsed.errors[0]?.message : text}`);

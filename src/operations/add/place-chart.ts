@@ -9,7 +9,7 @@ import { type AddedFile, chartArchive } from "./chart.ts";
 import { metadataOf } from "./chart-origin.ts";
 import { describeClearSecret } from "./clear-secrets.ts";
 import type { FileRoot } from "./file-root.ts";
-import { originFile, sha256Of, withoutCredentials } from "./origin-record.ts";
+import { originFile, originPath, sha256Of, withoutCredentials } from "./origin-record.ts";
 import { downloading, type Placement, placeOf } from "./placement.ts";
 
 /** A chart in a repository or registry, and the `FILE:LINE` that names it. `version` may be a range. */
@@ -51,7 +51,7 @@ export async function completeChart(chart: Folder, placement: Placement): Promis
     const namesakes = dependencies.filter(({ name }) => name === subchart.name);
     if (namesakes.length === 0 || namesakes.some((each) => fits(subchart, each))) continue;
     files.delete(subchart.entry);
-    files.delete(originFile(subchart.entry, { origin: "", sha256: "" }).path);
+    files.delete(originPath(subchart.entry));
   }
   for (const dependency of dependencies.filter((each) => !present.some((subchart) => fits(subchart, each))))
     for (const { path, bytes } of await filesOfDependency(dependency, chart, placement)) files.set(path, bytes);

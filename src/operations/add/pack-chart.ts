@@ -1,0 +1,43 @@
+import { mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { isKeelsonError } from "../../errors/index.ts";
+import { workingTreeOf } from "../../source/index.ts";
+import { type AddedFile, type ChartTools, chartArchive } from "./chart.ts";
+import { install } from "./files.ts";
+import { completeChart } from "./place-chart.ts";
+import { Placement } from "./placement.ts";
+
+/** The archive of a chart's folder. Missing dependencies are downloaded into a copy, so the folder does not change. */
+export async function packedChart(chart: string, tools: ChartTools): Promise<AddedFile> {
+  try {
+    return await chartArchive({ chart }, tools);
+  } catch (error) {
+    if (!isKeelsonError(error, "InvalidTemplate")) throw error;
+    const placement = new Placement({
+      ...tools,
+      clone: workingTreeOf(chart) ?? "/",
+      copies: true,
+      allowsSecrets: true,
+    });
+    const files = await completeChart(
+      { root: placement.clone, folder: placement.inClone(realpathSync(chart)) },
+      placement,
+    );
+    // Without a new file, Helm has failed for another reason.
+    const isComplete = [...files.keys()].every((path) => placement.clone.has(placement.inClone(join(chart, path))));
+    if (isComplete) throw error;
+    const scratch = mkdtempSync(join(tools.settings.environment.TMPDIR || tmpdir(), ".keelson-download-"));
+    try {
+      const copy = join(scratch, "chart");
+      install(
+        copy,
+        [...files].map(([path, bytes]) => ({ path, bytes })),
+        true,
+      );
+      return await chartArchive({ chart: copy }, tools);
+    } finally {
+      rmSync(scratch, { recursive: true, force: true });
+    }
+  }
+}
