@@ -1,7 +1,15 @@
 import { setImmediate } from "node:timers/promises";
 import { KeelsonError } from "../errors/index.ts";
-import { Interner, loadDocument, type ManifestObject, readDocuments } from "../manifest/index.ts";
-import { fieldOf } from "../object/index.ts";
+import {
+  type Document,
+  DocumentLines,
+  flatten,
+  Interner,
+  loadDocument,
+  type ManifestObject,
+  readDocuments,
+} from "../manifest/index.ts";
+import { fieldOf, stringifyJson } from "../object/index.ts";
 import { type PackageFiles, pathInPackage } from "../source/index.ts";
 import { withEmptyStrings } from "./string-maps.ts";
 
@@ -13,6 +21,8 @@ interface OutputOptions {
   readonly interner?: Interner;
   /** Parse as Helm does: if a key is duplicated the last value wins, and `null` in a map of strings becomes "". */
   readonly isHelm?: boolean;
+  /** Keep the objects {@link asWritten}. */
+  readonly isRaw?: boolean | undefined;
   /** Returns true for a document that may be skipped if it is not a valid object. Other invalid documents fail the render. */
   readonly isOptional?: (value: unknown) => boolean;
 }
@@ -26,7 +36,7 @@ interface OutputOptions {
 export async function parseOutput(
   text: string,
   file: string,
-  { interner = new Interner(), isHelm = false, isOptional }: OutputOptions = {},
+  { interner = new Interner(), isHelm = false, isRaw = false, isOptional }: OutputOptions = {},
 ): Promise<readonly ManifestObject[]> {
   const parsed: ManifestObject[] = [];
   let sliceEnd = performance.now() + SLICE_MS;
@@ -39,12 +49,22 @@ export async function parseOutput(
     if (problem !== undefined && !(document.kind === "value" && isOptional?.(document.value)))
       throw new KeelsonError(problem.code, `the output of ${file} is invalid: ${problem.message}`);
     // Drop the warnings: they concern the style of generated text, which users cannot fix.
-    for (const object of objects) parsed.push({ ...object, origin: { file, line: 1 }, warnings: [] });
+    for (const object of isRaw ? asWritten(objects, document) : objects)
+      parsed.push({ ...object, origin: { file, line: 1 }, warnings: [] });
     if (performance.now() < sliceEnd) continue;
     await setImmediate();
     sliceEnd = performance.now() + SLICE_MS;
   }
   return parsed;
+}
+
+/**
+ * Gives the objects of a valid document their bodies as they are written, for substituting variables. Loading has moved a
+ * Secret's `stringData` into `data`, where Flux decodes nothing. The objects must be loaded again before they are used.
+ */
+export function asWritten(objects: readonly ManifestObject[], document: Document): readonly ManifestObject[] {
+  const items = document.kind === "value" ? flatten(document, new DocumentLines(document)) : [];
+  return objects.map(({ initial: _, ...object }, at) => ({ ...object, body: stringifyJson(items[at]?.value) }));
 }
 
 /** The events in an object's `helm.sh/hook` annotation; undefined if it is not a hook. */

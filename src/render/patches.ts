@@ -1,7 +1,13 @@
 import { KeelsonError } from "../errors/index.ts";
 import { type ManifestObject, readDocuments } from "../manifest/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject, parseJson, stringifyJson } from "../object/index.ts";
-import { DESCRIPTOR_FILE, type Descriptor, type PackageFiles, type PackagePatch } from "../source/index.ts";
+import {
+  DESCRIPTOR_FILE,
+  type Descriptor,
+  type PackageFiles,
+  type PackagePatch,
+  substitutes,
+} from "../source/index.ts";
 import { contentOf, parseOutput } from "./output.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -29,11 +35,12 @@ export async function applyPatches(
   objects: readonly ManifestObject[],
   {
     folder,
-    descriptor: { metadata, spec },
+    descriptor,
     tree,
   }: { readonly folder: string; readonly descriptor: Descriptor; readonly tree: PackageFiles },
   workspace: Workspace,
 ): Promise<{ readonly objects: readonly ManifestObject[]; readonly warnings: readonly string[] }> {
+  const { metadata, spec } = descriptor;
   const { images = [] } = spec;
   const patches = (spec.patches ?? []).flatMap((patch, entry) => targeted(patch, entry, tree));
   if (patches.length + images.length === 0) return { objects, warnings: [] };
@@ -58,7 +65,8 @@ export async function applyPatches(
       const original = batch[Number(fieldOf(trace, "at"))];
       const origin = original?.origin ?? { file: `${folder}/${DESCRIPTOR_FILE}`, line: 1 };
       const restored = original?.namespace === undefined ? withoutNamespace(object, metadata.namespace) : object;
-      patched.push(...(await parseOutput(stringifyJson(restored), origin.file)).map((each) => ({ ...each, origin })));
+      const parsed = await parseOutput(stringifyJson(restored), origin.file, { isRaw: substitutes(descriptor) });
+      patched.push(...parsed.map((each) => ({ ...each, origin })));
     }
   }
   // A deleted object loses its `TRACE` field too, so nothing records which patch deleted it. If any object is gone, assume

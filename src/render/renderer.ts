@@ -1,7 +1,16 @@
 import { posix } from "node:path";
 import { Limiter, systemClock } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
-import { describeArgoHook, inPackage, loadText, type ManifestObject, type PackageRef } from "../manifest/index.ts";
+import {
+  describeArgoHook,
+  Interner,
+  inPackage,
+  loadDocument,
+  loadText,
+  type ManifestObject,
+  type PackageRef,
+  readDocuments,
+} from "../manifest/index.ts";
 import { maskText, mistypedMarks, parseJson } from "../object/index.ts";
 import type { PackageFiles, ValidPackage } from "../source/index.ts";
 import {
@@ -14,6 +23,7 @@ import {
   manifestPaths,
   mayHaveEncodedCiphertext,
   ownReleaseName,
+  substitutes,
   withStandIns,
   withSubcharts,
 } from "../source/index.ts";
@@ -34,8 +44,9 @@ import { unusedIntegers } from "./integers.ts";
 import { buildKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
 import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
-import { contentOf, isRunEvent } from "./output.ts";
+import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
+import { withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 const MAX_MESSAGE = 1500;
@@ -54,6 +65,8 @@ export interface Rendered extends Partial<RenderedChart> {
   /** Describes the chart's rollback hooks, such as `pre-rollback Job undo`. Keelson never runs these hooks. */
   readonly rollbackHooks?: readonly string[];
   readonly warnings: readonly string[];
+  /** The variables that stay as they are written, because `spec.substituteFrom` was not read. */
+  readonly unresolved?: readonly string[];
   /** Another render of the same input, without masks, if one was needed to find the generated values. */
   readonly second?: Pick<Rendered, "objects" | "hooks">;
 }
@@ -158,10 +171,17 @@ export class Renderer {
     return groups.some((group) => text.mayAskFor(group));
   }
 
-  #unmasked(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered> {
+  #unmasked(
+    found: ValidPackage,
+    context: ChartContext & { readonly isTwin?: boolean },
+    signal: AbortSignal,
+  ): Promise<Rendered> {
     return this.#run(found, signal, async (own, workspace) => {
       const built = await this.#build(own, context, workspace);
-      const rendered = { ...built, ...(await finish(built.objects, own, workspace)) };
+      const rendered = {
+        ...built,
+        ...(await finish(built.objects, { ...own, isTwin: context.isTwin === true }, workspace)),
+      };
       if (rendered.objects.length > 0 || built.objects.some(({ hooks }) => built.chart && hooks?.some(isRunEvent)))
         return rendered;
       throw new KeelsonError(
@@ -174,15 +194,15 @@ export class Renderer {
   /**
    * Renders the package with placeholders for its secret inputs, and returns the result or the error message. Never store
    * or display the return value: the placeholders are derived from the secrets. Returns undefined if no input is secret.
-   * Also returns undefined if the package has neither a chart nor a kustomization: patches only copy values verbatim, so
+   * Also returns undefined if the package has no chart, kustomization or variables: patches only copy values verbatim, so
    * searching for the values is enough.
    */
   async #twin(found: ValidPackage, context: MaskingContext): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
     const { hasLookedUp = false, signal } = context;
-    if ((chart ?? kustomize) === undefined || (!hasLookedUp && confidentialValues(found).length === 0))
-      return undefined;
-    const cluster = { ...context, mapLookup: withLookupStandIns };
+    const isVerbatim = (chart ?? kustomize) === undefined && !substitutes(found.descriptor);
+    if (isVerbatim || (!hasLookedUp && confidentialValues(found).length === 0)) return undefined;
+    const cluster = { ...context, mapLookup: withLookupStandIns, isTwin: true };
     return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
       return messageOf(error);
@@ -210,8 +230,9 @@ export class Renderer {
   async #build(found: TreePackage, context: ChartContext, workspace: Workspace): Promise<Built> {
     const { chart, kustomize } = found.descriptor.spec;
     const manifests = manifestPaths(found.descriptor.spec, found.tree) ?? [];
-    if (kustomize !== undefined) return { objects: await buildKustomization({ ...found, kustomize }, workspace) };
-    if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(found, path)) };
+    const input = { ...found, isRaw: substitutes(found.descriptor) };
+    if (kustomize !== undefined) return { objects: await buildKustomization({ ...input, kustomize }, workspace) };
+    if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(input, path)) };
     if (!this.#hasHelm4) await requireHelm4(workspace);
     this.#hasHelm4 = true;
     return renderChart({ ...found, chart }, context, workspace);
@@ -223,17 +244,29 @@ function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(render
   return { ...rendered, objects: all.slice(0, rendered.objects.length), hooks: all.slice(rendered.objects.length) };
 }
 
-/** Applies patches, and separates a chart's hooks from its objects. */
-async function finish(built: readonly ManifestObject[], found: TreePackage, workspace: Workspace): Promise<Rendered> {
+/** Applies patches and then variables, as Flux does, and separates a chart's hooks from its objects. */
+async function finish(
+  built: readonly ManifestObject[],
+  found: TreePackage & { readonly isTwin?: boolean },
+  workspace: Workspace,
+): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
-  const { objects: all, warnings } = await applyPatches(built, found, workspace);
+  const { objects: patched, warnings } = await applyPatches(built, found, workspace);
+  const { objects: all, ...rest } = substitutes(found.descriptor)
+    ? withVariables(patched, found, found.isTwin === true)
+    : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode };
   if (spec.chart === undefined) {
     // A manifest that no patch has touched still has its own warning.
     const unwarned = all.filter((object) => object.warnings.length === 0).flatMap(describeArgoHook);
-    return { objects: all.map((object) => inPackage(object, ref)), hooks: [], warnings: [...warnings, ...unwarned] };
+    return {
+      objects: all.map((object) => inPackage(object, ref)),
+      hooks: [],
+      warnings: [...warnings, ...unwarned],
+      ...rest,
+    };
   }
   const isHook = (object: ManifestObject): boolean => object.hooks !== undefined && !isFromCrds(object);
   const releaseName = ownReleaseName(found.descriptor);
@@ -268,16 +301,24 @@ function describeMistypedMarks({ kind, name, annotations }: ManifestObject): rea
   return mistypedMarks({ annotations }).map(({ message }) => `${kind} ${name}: ${message}`);
 }
 
-function loadManifests({ folder, tree }: TreePackage, path: string): readonly ManifestObject[] {
+function loadManifests(
+  { folder, tree, isRaw }: TreePackage & { readonly isRaw: boolean },
+  path: string,
+): readonly ManifestObject[] {
+  const file = posix.join(folder, path);
   const {
     objects,
     problems: [problem],
-  } = loadText(contentOf(tree, path), posix.join(folder, path));
+  } = loadText(contentOf(tree, path), file);
   if (problem !== undefined)
     throw new KeelsonError(problem.code, `${problem.file}:${problem.line ?? 1}: ${problem.message}`);
   if (objects.length === 0)
     throw new KeelsonError("InvalidManifest", `${path} has no objects: restore it, or remove it from the list`);
-  return objects;
+  if (!isRaw) return objects;
+  const interner = new Interner();
+  return [...readDocuments(contentOf(tree, path))].flatMap((each) =>
+    asWritten(loadDocument(each, file, interner).objects, each),
+  );
 }
 
 /** Adds the source of each value to a template error. Helm sees only the merged values, so it cannot say which file to fix. */

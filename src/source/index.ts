@@ -6,6 +6,7 @@
  * templates.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
+ * `variables/` substitutes Flux's variables.
  *
  * Invariants: a snapshot is immutable and has no ciphertext. It never contains the partial content of a file that is being
  * written. An error in a package fails that whole package, but no other package.
@@ -50,6 +51,7 @@ export {
   IGNORE_VALUES_ANNOTATION,
   parseDescriptor,
   releaseNameOf,
+  substitutes,
 } from "./packages/descriptor.ts";
 export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/find-packages.ts";
 export {
@@ -89,4 +91,7 @@ export type { ValuesReference, VariablesReference } from "./values-from/referenc
 export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.ts";
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";
+export { renderedPaths, variablesOf } from "./variables/package-variables.ts";
+export { type ScalarPath, substituteObject } from "./variables/substitute-object.ts";
+export { substituteText, type Variables, variablesIn } from "./variables/substitute-text.ts";
 export { overrideDirectories, TOGETHER_WITHIN_MS, withOverrides } from "./with-overrides.ts";

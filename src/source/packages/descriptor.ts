@@ -61,6 +61,8 @@ export interface Descriptor {
   readonly clusterValues?: JsonObject;
   /** The values of the `spec.valuesFrom` entries that have a `targetPath`. */
   readonly clusterTargets?: readonly Target[];
+  /** The variables of `spec.substituteFrom` that the package uses. Set after they have been read from the cluster. */
+  readonly clusterVariables?: Readonly<Record<string, string>>;
 }
 
 /** An entry of a kustomization's `patches`. It has either `patch` or `path`. */
@@ -76,9 +78,19 @@ export function releaseNameOf({ metadata, spec }: Descriptor): string {
   return spec.releaseName ?? metadata.name;
 }
 
-/** Whether rendering a package runs Helm or kustomize. */
-export function needsPrograms({ spec }: Descriptor): boolean {
-  return spec.manifests === undefined || (spec.patches?.length ?? 0) + (spec.images?.length ?? 0) > 0;
+/** Whether a package has variables. */
+export function substitutes({ spec }: Descriptor): boolean {
+  return (spec.substitute ?? spec.substituteFrom) !== undefined;
+}
+
+/** Whether a package needs the renderer: to run Helm or kustomize, or to substitute variables. */
+export function needsPrograms(descriptor: Descriptor): boolean {
+  const { spec } = descriptor;
+  return (
+    substitutes(descriptor) ||
+    spec.manifests === undefined ||
+    (spec.patches?.length ?? 0) + (spec.images?.length ?? 0) > 0
+  );
 }
 
 /** The result of reading a `keelson.yaml`. */

@@ -148,7 +148,7 @@ function packageIn(
     snapshot.overrides === undefined &&
     !isTree(snapshot.nested?.get(`${folder}/`))
   ) {
-    const message = "its stored override has patches or images, which need --overrides";
+    const message = "its stored override has patches, images or variables, which need --overrides";
     return invalid(folder, descriptor.metadata.name, [packageProblem(folder, { message })]);
   }
   const found = isTreeNeeded

@@ -7,10 +7,11 @@ import { contentDigest, readDocuments, type SourceFile } from "../../manifest/in
 import { type Digest, digestOf } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
+import { variablesOf } from "../variables/package-variables.ts";
 import { readChartArchive, withSubcharts } from "./chart-archive.ts";
 import { chartFolder, HELMIGNORE, isStrayFile } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
-import type { Descriptor } from "./descriptor.ts";
+import { type Descriptor, substitutes } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
 import { kustomizationIn, manifestPaths } from "./named-paths.ts";
 import { ownReleaseName } from "./release.ts";
@@ -103,6 +104,7 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitt
     skipsCrds: spec.crds === "Skip",
     // Later fields count only if they are used, so that the digests of other packages stay the same.
     ...(ownReleaseName(descriptor) && { releaseName: spec.releaseName }),
+    ...(substitutes(descriptor) && { variables: variablesOf(descriptor, tree) }),
     ...(spec.schemaValidation === "Skip" && { skipsSchema: true }),
     ...(spec.integers?.length && { integers: [...new Set(spec.integers)].sort() }),
   };

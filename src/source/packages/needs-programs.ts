@@ -9,7 +9,8 @@ export function packageNeedsPrograms(fileSystem: FileSystem, descriptor: string)
     const { bytes } = fileSystem.read(descriptor, MAX_FILE_BYTES);
     // For an encrypted descriptor, decide by the field names, which SOPS leaves readable.
     const fields = encryptedSpec(bytes);
-    if (fields !== undefined) return ["chart", "kustomize", "patches", "images"].some((name) => name in fields);
+    if (fields !== undefined)
+      return ["chart", "kustomize", "patches", "images", "substitute", "substituteFrom"].some((name) => name in fields);
     const parsed = parseDescriptor(bytes);
     return parsed.kind === "valid" ? needsPrograms(parsed.descriptor) : undefined;
   } catch (error) {

@@ -1,6 +1,7 @@
 import { readDocuments } from "../../manifest/index.ts";
 import { leavesOf, maskedLeaves } from "../../object/index.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
+import { substitutes } from "../packages/descriptor.ts";
 import type { PackageWithValues } from "../values-from/with-cluster-values.ts";
 import { contentOf } from "./ciphertext.ts";
 import type { DecryptedFile } from "./load-decrypted.ts";
@@ -12,10 +13,13 @@ import type { DecryptedFile } from "./load-decrypted.ts";
 export function confidentialValues({ tree, descriptor, confidential = [] }: PackageWithValues): readonly string[] {
   const files: readonly (PackageFile & Partial<DecryptedFile>)[] = [...(tree?.values() ?? [])];
   const inDescriptor = maskedLeaves(descriptor).flatMap(({ keys: [, field, part], value }) => {
-    if (field === "values") return [value];
+    if (field === "values" || field === "substitute") return [value];
     if (field !== "patches" || part !== "patch") return [];
     return leavesOf([...readDocuments(String(value))].map(contentOf)).map((leaf) => leaf.value);
   });
   const texts = inDescriptor.filter((value) => typeof value !== "boolean").map(String);
+  // A variable's value loses its line breaks.
+  const joined = substitutes(descriptor) ? [...texts, ...confidential].filter((text) => text.includes("\n")) : [];
+  texts.push(...joined.map((text) => text.replaceAll("\n", "")));
   return [...files.flatMap(({ decrypted = [] }) => decrypted), ...texts, ...confidential].filter((text) => text !== "");
 }

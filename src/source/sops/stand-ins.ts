@@ -7,6 +7,7 @@ import { contentDigest, readDocuments } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
 import type { PackageWithValues } from "../values-from/with-cluster-values.ts";
+import type { Variables } from "../variables/substitute-text.ts";
 import { contentOf } from "./ciphertext.ts";
 import { confidentialValues } from "./confidential-values.ts";
 import type { DecryptedFile } from "./load-decrypted.ts";
@@ -33,7 +34,7 @@ export function standInText(text: string): string {
 
 /**
  * Copies the package, and replaces its {@link confidentialValues} with placeholders. The replacement covers the inputs that
- * Helm or kustomize could transform: the chart values and the package's decrypted files.
+ * a render could transform: the chart values, the variables and the package's decrypted files.
  */
 export function withStandIns<T extends PackageWithValues>(found: T): T {
   const secrets = new Set(confidentialValues(found));
@@ -48,11 +49,22 @@ export function withStandIns<T extends PackageWithValues>(found: T): T {
   };
   const { descriptor, tree = new Map<string, PackageFile>() } = found;
   const files = [...tree].map(([path, file]) => [path, isDecrypted(file) ? standInFile(file, replace) : file] as const);
-  const { values } = descriptor.spec;
-  const spec = { ...descriptor.spec, ...(values && { values: replace(values) as JsonObject }) };
+  const { values, substitute } = descriptor.spec;
+  const spec = {
+    ...descriptor.spec,
+    ...(values && { values: replace(values) as JsonObject }),
+    ...(substitute && { substitute: replace(substitute) as Variables }),
+  };
+  const variables = descriptor.clusterVariables && {
+    clusterVariables: replace(descriptor.clusterVariables) as Variables,
+  };
   const clusterValues = replace(descriptor.clusterValues ?? {}) as JsonObject;
   const clusterTargets = (descriptor.clusterTargets ?? []).map(({ path, value }) => ({ path, value: replace(value) }));
-  return { ...found, tree: new Map(files), descriptor: { ...descriptor, spec, clusterValues, clusterTargets } };
+  return {
+    ...found,
+    tree: new Map(files),
+    descriptor: { ...descriptor, spec, clusterValues, clusterTargets, ...variables },
+  };
 }
 
 function isDecrypted(file: PackageFile): file is DecryptedFile {

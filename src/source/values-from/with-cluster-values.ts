@@ -3,6 +3,7 @@ import { type Digest, digestOf, equalJson, isJsonObject, type JsonObject, leaves
 import { mergeValues, type ValuesLayer } from "../packages/chart-values.ts";
 import { type FoundPackage, packageProblem, type ValidPackage } from "../packages/find-packages.ts";
 import { mergedInputOf } from "../packages/input-digest.ts";
+import { withClusterVariables } from "../variables/with-cluster-variables.ts";
 import type { ValuesReference } from "./reference.ts";
 import { type Target, valueIn, withTarget } from "./target-path.ts";
 
@@ -38,9 +39,10 @@ export interface PackageWithValues extends ValidPackage {
 /** The values that one reference adds. */
 type Addition = { readonly values: JsonObject } | Target;
 
-/** A package's `valuesFrom` references. Empty unless the package is valid, and is rendered by Helm or kustomize. */
+/** A package's `valuesFrom` or `substituteFrom` references. Empty unless the package is valid and is rendered. */
 export function referencesOf(found: FoundPackage): readonly ValuesReference[] {
-  return found.kind === "valid" && found.tree !== undefined ? (found.descriptor.spec.valuesFrom ?? []) : [];
+  if (found.kind !== "valid" || found.tree === undefined) return [];
+  return found.descriptor.spec.valuesFrom ?? found.descriptor.spec.substituteFrom ?? [];
 }
 
 /** The optional ConfigMaps and Secrets that were deleted, and whose last values the package still uses. */
@@ -49,8 +51,8 @@ export function keptValuesOf(found: FoundPackage | PackageWithValues | undefined
 }
 
 /**
- * Adds the values of `valuesFrom` to a package and to its input digest. An unusable reference makes the package
- * invalid. Pure.
+ * Adds the values of `valuesFrom`, or the variables of `substituteFrom`, to a package and to its input digest. An unusable
+ * reference makes the package invalid. Pure.
  *
  * @param last the stored values of optional references whose objects were deleted
  */
@@ -61,6 +63,7 @@ export function withClusterValues(
 ): FoundPackage | PackageWithValues {
   const references = referencesOf(found);
   if (found.kind === "invalid" || references.length === 0) return found;
+  if (found.descriptor.spec.substituteFrom !== undefined) return withClusterVariables(found, objectOf, last);
   const [errors, confidential, kept]: [string[], unknown[], string[]] = [[], [], []];
   const optionalValues: Record<string, string> = {};
   const [additions, clusterLayers]: [Addition[], ValuesLayer[]] = [[], []];

@@ -1,0 +1,66 @@
+// Substitutes variables in the keys and scalars of an object. Pure.
+//
+// Flux writes an object as YAML, substitutes in that text, and parses it again. The author's quotes are gone by then: Go's
+// YAML library quotes only what needs it. So `"${PORT}"` becomes a number, and `*.${DOMAIN}` stays text. This file gives each
+// scalar the same type, but takes a value as text where Flux would read structure, a comment or a tag in it.
+import { KeelsonError } from "../../errors/index.ts";
+import { documentsOf, isBuiltIn, keyText, resolvePlain } from "../../manifest/index.ts";
+import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
+
+/** The keys and indexes that lead to a scalar, as they are written. */
+export type ScalarPath = readonly (string | number)[];
+
+/** Substitutes in the text of one key or scalar. See `substituteText`. */
+export type Substitute = (text: string, path: ScalarPath) => string;
+
+const SWITCH = "kustomize.toolkit.fluxcd.io/substitute";
+/** Matches a text that Go's YAML library does not write as a plain scalar. */
+const NEEDS_QUOTES =
+  /^(?:[ #,[\]{}&*!|>'"%@`]|[-?] |---|\.\.\.)|:(?: |$)| #| $|[^ -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/;
+const QUOTED = /^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')$/;
+/** The fields that take only text: those of every object, and those of built-in kinds. */
+const METADATA_TEXT = /^metadata (?:name|namespace|(?:labels|annotations) \S+)$/;
+const BUILT_IN_TEXT =
+  /^(?:data|stringData) \S+$| (?:labels|annotations|matchLabels|nodeSelector|args|command) \S+$| env \d+ value$/;
+
+/** Returns the same object if nothing changes, or if Flux's label or annotation turns substitution off for it. */
+export function substituteObject(object: JsonObject, substitute: Substitute): JsonObject {
+  if (["labels", "annotations"].some((field) => fieldOf(fieldOf(object.metadata, field), SWITCH) === "disabled"))
+    return object;
+  const isOfKubernetes = isBuiltIn(String(object.apiVersion), String(object.kind));
+  // The API server would reject a number in these fields, so no object that Flux applies has one.
+  const takesOnlyText = (path: string): boolean =>
+    METADATA_TEXT.test(path) || (isOfKubernetes && BUILT_IN_TEXT.test(path));
+
+  const scalar = (text: string, path: ScalarPath, isKey: boolean): unknown => {
+    const result = text.includes("$") ? substitute(text, path) : text;
+    if (result === text || NEEDS_QUOTES.test(text)) return result;
+    const plain = result.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
+    const [unquoted] = QUOTED.test(plain) ? documentsOf(`text: ${plain}`) : [];
+    if (unquoted !== undefined) return fieldOf(unquoted, "text");
+    const resolved = resolvePlain(plain);
+    if (isKey) return keyText(resolved) ?? plain;
+    const { value } = resolved;
+    return takesOnlyText(path.join(" ")) || (typeof value === "number" && !Number.isFinite(value)) ? plain : value;
+  };
+
+  const visit = (value: unknown, path: ScalarPath): unknown => {
+    if (typeof value === "string") return scalar(value, path, false);
+    if (Array.isArray(value)) {
+      const items = value.map((item, at) => visit(item, [...path, at]));
+      return items.every((item, at) => item === value[at]) ? value : items;
+    }
+    if (!isJsonObject(value)) return value;
+    const entries = new Map<string, unknown>();
+    let isSame = true;
+    for (const [written, part] of Object.entries(value)) {
+      const key = String(scalar(written, [...path, written], true));
+      if (entries.has(key))
+        throw new KeelsonError("InvalidTemplate", "the variables make two keys of a mapping equal: change one of them");
+      entries.set(key, visit(part, [...path, written]));
+      isSame &&= key === written && entries.get(key) === part;
+    }
+    return isSame ? value : Object.fromEntries(entries);
+  };
+  return visit(object, []) as JsonObject;
+}
