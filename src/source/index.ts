@@ -15,7 +15,7 @@
 
 export { dockerConfigsFor } from "./artifact/docker-configs.ts";
 export { openArtifact, openGit } from "./artifact/open-artifact.ts";
-export { isRemotePath, parseReference } from "./artifact/reference.ts";
+export { isRemotePath, parseReference, requireLocalPath } from "./artifact/reference.ts";
 export type { DirectoryFile } from "./bundles/bundle.ts";
 export { packBundle, partName } from "./bundles/bundle.ts";
 export { readDirectory } from "./bundles/read-directory.ts";

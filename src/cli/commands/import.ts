@@ -2,15 +2,15 @@ import { KeelsonError } from "../../errors/index.ts";
 import { type Command, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 
-/** Writes a package for each Helm release of the cluster. */
+/** Writes a package for each Helm release, Kustomization and Application of the cluster. */
 export const importCommand: Command = {
   kind: "backed",
   name: "import",
   group: "keep",
-  summary: "write a package for each Helm release of the cluster",
+  summary: "write packages for what Helm, Flux, Argo CD or k3s runs",
   description:
-    "Reads the cluster's Helm releases, also those of Flux and k3s, and writes a package for each into the add-on directory, with the release's chart and values. Secret values are encrypted with the directory's SOPS rules, or stay behind a valuesFrom reference. It then says which packages take their release over without a restart, and prints the next commands. It writes nothing to the cluster, and overwrites no file. With -n it imports only the releases of that namespace.",
-  operands: [{ name: "RELEASE...", help: "only these releases: NAME or NAMESPACE/NAME" }],
+    "Reads the cluster's Helm releases, Flux's Kustomizations and Argo CD's Applications, and writes a package for each into the add-on directory. Run it in a clone of the repository that Flux or Argo CD follows. Secret values are encrypted with the directory's SOPS rules, or stay behind a valuesFrom reference. It then says which packages take over without a restart, and prints the next commands. It writes nothing to the cluster, and overwrites no file: a package that exists is compared as it is. With -n it imports only the releases of that namespace.",
+  operands: [{ name: "RELEASE...", help: "only these: NAME, NAMESPACE/NAME, kustomization/NAME or application/NAME" }],
   options: [
     {
       name: "repo",
@@ -19,14 +19,15 @@ export const importCommand: Command = {
       help: "also search this chart repository or oci:// path; repeatable",
     },
     { name: "chart", value: "PATH", help: "the chart of the one RELEASE: a folder, an archive or its URL" },
+    { name: "clone", value: "DIR", help: "the clone that Flux or Argo CD follows; default: the current folder" },
     { name: "secrets", help: "instead, print the Secrets that the imported packages need, for a pipe to kubectl" },
     OUTPUT_OPTION,
   ],
   examples: [
-    { args: "import --addon-path addons/", does: "import all releases" },
+    { args: "import --addon-path addons/", does: "import everything" },
     { args: "import coredns --repo https://charts.example.com --addon-path addons/", does: "import one" },
   ],
-  exitCodes: [{ code: EXIT.changes, meaning: "a release differs from its package, or was not imported" }],
+  exitCodes: [{ code: EXIT.changes, meaning: "something differs from its package, or was not imported" }],
   settings: "plan",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, allOf, operands: names }) {
@@ -38,6 +39,7 @@ export const importCommand: Command = {
         "InvalidFlag",
         "--repo must be a URL, such as https://charts.example.com or oci://HOST/PATH",
       );
+    const request = { names, repos, chart, clone: options.get("clone") };
     const { formatJson, printReport } = await import("../print/report.ts");
     if (options.has("secrets")) {
       if (host.stdout.isTerminal)
@@ -45,14 +47,18 @@ export const importCommand: Command = {
           "InvalidFlag",
           "--secrets prints secret values: pipe it to kubectl apply --server-side -f -",
         );
-      const items = await operations.importSecrets(settings, names, io);
+      const items = await operations.importSecrets(settings, request, io);
       host.stdout.write(formatJson({ apiVersion: "v1", kind: "List", items }));
       return EXIT.ok;
     }
-    const report = await operations.importReleases(settings, { names, repos, chart }, io);
+    const report = await operations.importReleases(settings, request, io);
     const { printImport } = await import("../print/import.ts");
     printReport(host, options, { report, print: printImport });
-    return report.releases.every(({ outcome }) => outcome === "takes-over" || outcome === "needs-no-package")
+    // Another repository's Kustomizations and Applications are no failure of this run, unless they were asked for.
+    const units = (report.units ?? []).filter(({ isElsewhere }) => isElsewhere !== true || names.length > 0);
+    return [...report.releases, ...units].every(
+      ({ outcome }) => outcome === "takes-over" || outcome === "needs-no-package",
+    )
       ? EXIT.ok
       : EXIT.changes;
   },

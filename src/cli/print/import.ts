@@ -1,89 +1,127 @@
-import { SUSPEND_FLAGS, UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
-import type { ImportedRelease, ImportReport } from "../../operations/index.ts";
+import { UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
+import { type Imported, type ImportReport, moves } from "../../operations/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { countOf, formatTable, formatTitledTable, joinSections } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";
+import { argoSteps } from "./import-argo.ts";
+import { fluxSteps } from "./import-flux.ts";
+import { named, type Step } from "./import-steps.ts";
 import type { Paint } from "./report.ts";
 
-const MAX_PATHS = 6;
-const RESULTS: Readonly<Record<ImportedRelease["outcome"], readonly [string, keyof Paint]>> = {
+const MAX_SHOWN = 6;
+const RESULTS: Readonly<Record<Imported["outcome"], readonly [string, keyof Paint]>> = {
   "takes-over": ["takes over without a restart", "added"],
   "needs-no-package": ["needs no package", "added"],
   differs: ["differs", "changed"],
   "not-imported": ["not imported", "removed"],
 };
 
-/** An instruction, and its commands. */
-type Step = readonly [text: string, commands: readonly string[]];
+const UNIT_TITLES = [
+  ["Kustomization", "Flux's Kustomizations:"],
+  ["Application", "Argo CD's Applications:"],
+] as const;
 
-/** Formats the result of `keelson import`: the secret values, the next steps, and a row for each release. */
+/** Formats the result of `keelson import`: the secret values, the next steps, and a row for each release and unit. */
 export function printImport(report: ImportReport, paint: Paint): string {
-  const { releases, path } = report;
+  const { releases, units = [], path } = report;
   const header = formatTable(clusterRows(report));
-  if (releases.length === 0) return joinSections([header, "There is no Helm release to import.\n"]);
-  const written = releases.filter(({ outcome }) => outcome === "takes-over" || outcome === "differs");
-  const warnings = [
-    ...releases.flatMap(({ name, warnings = [] }) => warnings.map((text) => `${name}: ${text}`)),
-    ...(report.warnings ?? []),
-  ].map((text) => `  ${text}\n`);
-  const rows = releases.map(({ name, namespace, chart = "-", outcome, message }) => {
+  const all = [...releases, ...units];
+  const warnings = warningsOf(report).map((text) => `  ${text}\n`);
+  const warned = warnings.length === 0 ? "" : `Warnings:\n${warnings.join("")}`;
+  if (all.length === 0)
+    return joinSections([header, warned, "There is no Helm release, Kustomization or Application to import.\n"]);
+  const packaged = all.filter(({ outcome }) => outcome === "takes-over" || outcome === "differs");
+  const written = packaged.filter(({ existed }) => existed !== true).flatMap(packagesOf);
+  const kept = packaged.flatMap(packagesOf).length - written.length;
+  const resultOf = ({ outcome, message }: Imported): { readonly text: string; readonly paint: Paint[keyof Paint] } => {
     const [text, colour] = RESULTS[outcome];
-    return [name, namespace, chart, { text: message ? `${text}: ${message}` : text, paint: paint[colour] }];
+    return { text: message ? `${text}: ${message}` : text, paint: paint[colour] };
+  };
+  const rows = releases.map((each) => {
+    const renamed = packagesOf(each).filter((name) => name !== each.name);
+    return [[each.name, ...renamed].join(", as "), each.namespace, each.chart ?? "-", resultOf(each)];
+  });
+  const unitTables = UNIT_TITLES.map(([kind, title]) => {
+    const own = units.filter((each) => each.kind === kind);
+    const cells = own.map((each) => [each.name, each.namespace, each.packages?.join(", ") ?? "-", resultOf(each)]);
+    return formatTitledTable(title, ["NAME", "NAMESPACE", "PACKAGE", "RESULT"], cells);
   });
   return joinSections([
     header,
-    written.length === 0 ? "" : formatSecrets(written),
-    warnings.length === 0 ? "" : `Warnings:\n${warnings.join("")}`,
-    written.length === 0 ? "" : formatSteps(stepsOf(releases, report)),
-    formatTable([["RELEASE", "NAMESPACE", "CHART", "RESULT"], ...rows]),
+    written.length === 0 ? "" : formatSecrets(packaged),
+    warned,
+    formatSteps(stepsOf(report)),
+    rows.length === 0 ? "" : formatTable([["RELEASE", "NAMESPACE", "CHART", "RESULT"], ...rows]),
+    ...unitTables,
     `Wrote ${countOf(written.length, "package")} to ${path}, and nothing to the cluster.\n` +
-      (!written.some(moves) ? "" : "A daemon that reads this directory will take the releases over from Helm.\n"),
+      (kept === 0 ? "" : `Left ${countOf(kept, "package")} as ${kept === 1 ? "it was" : "they were"}.\n`) +
+      (releases.some(({ outcome }) => outcome === "takes-over")
+        ? "A daemon that reads this directory will take the releases over from Helm.\n"
+        : ""),
   ]);
 }
 
-function formatSecrets(releases: readonly ImportedRelease[]): string {
-  const rows = releases.flatMap(({ name, secretValues, copies = [] }) => {
-    const { paths = [], file, secret } = secretValues ?? {};
-    const listed = [
-      ...paths.slice(0, MAX_PATHS),
-      ...(paths.length > MAX_PATHS ? [`${paths.length - MAX_PATHS} more`] : []),
-    ];
+function packagesOf({ name, packages = [name] }: Imported): readonly string[] {
+  return packages;
+}
+
+/** A warning that many share is printed once. */
+function warningsOf({ releases, units = [], warnings = [] }: ImportReport): readonly string[] {
+  const names = new Map<string, readonly string[]>();
+  for (const each of [...releases, ...units])
+    for (const text of each.warnings ?? []) names.set(text, [...(names.get(text) ?? []), ...packagesOf(each)]);
+  return [...[...names].map(([text, own]) => `${firstOf(own)}: ${text}`), ...warnings];
+}
+
+function firstOf(items: readonly string[]): string {
+  const more = items.length - MAX_SHOWN;
+  return [...items.slice(0, MAX_SHOWN), ...(more > 0 ? [`${more} more`] : [])].join(", ");
+}
+
+function formatSecrets(packaged: readonly Imported[]): string {
+  const readers = new Map<string, { readonly of: string; readonly names: readonly string[] }>();
+  for (const each of packaged)
+    for (const { kind = "Secret", name, of } of each.copies ?? []) {
+      const place = `${kind} keelson-system/${name}`;
+      const names = [...(readers.get(place)?.names ?? []), ...packagesOf(each)];
+      readers.set(place, { of: `those of the ${kind} ${of}`, names });
+    }
+  const own = packaged.flatMap((each) => {
+    const { paths = [], file, secret } = each.secretValues ?? {};
     const place = file === undefined ? `Secret keelson-system/${secret}` : `${file} (encrypted)`;
-    return [
-      ...copies.map((copy) => [name, `Secret keelson-system/${copy.name}`, `those of the Secret ${copy.of}`]),
-      ...(paths.length === 0 ? [] : [[name, place, listed.join(", ")]]),
-    ];
+    return paths.length === 0 ? [] : [[firstOf(packagesOf(each)), place, firstOf(paths)]];
   });
+  const rows = [...[...readers].map(([place, { of, names }]) => [firstOf(names), place, of]), ...own];
   const table = formatTitledTable("Secret values:", ["PACKAGE", "KEPT IN", "VALUES"], rows);
   return `${table}The search for secret values is not complete: read the new files before you commit them.\n`;
 }
 
-function stepsOf(releases: readonly ImportedRelease[], { path, hasOverrides }: ImportReport): readonly Step[] {
+function stepsOf(report: ImportReport): readonly Step[] {
+  const { releases, units = [], path, hasOverrides, clone } = report;
   const folder = shellQuote(path);
-  const needsSecrets = releases.some(
+  const all = [...releases, ...units];
+  const needsSecrets = all.some(
     ({ secretValues, copies = [] }) =>
-      secretValues?.secret !== undefined || copies.some(({ of }) => !of.startsWith("keelson-system/")),
+      secretValues?.secret !== undefined || copies.some(({ name, of }) => of !== `keelson-system/${name}`),
   );
-  const differing = releases.filter(({ outcome }) => outcome === "differs").map(({ name }) => name);
-  const moving = parentsFirst(releases.filter(moves));
-  const controllers = moving.flatMap(({ controller }) => controller ?? []);
-  const flux = controllers.filter(({ kind }) => kind === "HelmRelease");
-  const k3s = controllers.filter(({ kind }) => kind === "HelmChart");
+  const readsClone = clone !== undefined && units.some(({ secretValues }) => secretValues?.secret !== undefined);
+  const places = `--addon-path ${folder}${readsClone ? ` --clone ${shellQuote(clone)}` : ""}`;
+  const differing = all.filter(({ outcome }) => outcome === "differs").flatMap(packagesOf);
+  const moving = releases.filter(moves);
+  const k3s = moving.flatMap(({ controller }) => (controller?.kind === "HelmChart" ? controller : []));
+  const managers = [fluxSteps(report), argoSteps(report)];
   const steps: readonly Step[] = [
     [
-      "Create the Secrets in keelson-system. This shows no value:",
-      needsSecrets ? [`keelson import --secrets --addon-path ${folder} | kubectl apply --server-side -f -`] : [],
+      "Create the Secrets and ConfigMaps in keelson-system. This shows no value:",
+      needsSecrets ? [`keelson import --secrets ${places} | kubectl apply --server-side -f -`] : [],
     ],
     [
       differing.length > 0
-        ? `Correct or remove the packages that differ (${differing.join(", ")}). The steps below leave their releases alone; keelson plan says what each needs. To compare again:`
+        ? `Correct or remove the packages that differ (${firstOf(differing)}), and run keelson import again for their steps. The steps below leave their objects alone. To see what each needs:`
         : "Check the effect of the directory's overrides, which were not compared with the cluster:",
-      differing.length > 0 || hasOverrides ? [`keelson plan ${folder}`] : [],
+      differing.length > 0 || (hasOverrides && all.some(moves)) ? [`keelson plan ${folder}`] : [],
     ],
-    [
-      "Suspend the HelmReleases. Do not delete them yet, or remove them from Git: that would uninstall the releases.",
-      flux.map((each) => `kubectl patch helmrelease ${named(each)} ${SUSPEND_FLAGS}`),
-    ],
+    ...managers.flatMap(({ stop }) => stop),
     [
       "Make k3s or RKE2 leave the HelmCharts alone, and never delete them: one that returns without the annotation installs over the package. If a HelmChart comes from a FILE in /var/lib/rancher/k3s/server/manifests or /var/lib/rancher/rke2/server/manifests, also put an empty FILE.skip beside it on every server.",
       k3s.map((each) => `kubectl annotate helmchart.helm.cattle.io ${named(each)} ${UNMANAGE_FLAGS}`),
@@ -92,11 +130,11 @@ function stepsOf(releases: readonly ImportedRelease[], { path, hasOverrides }: I
       "Allow the take-over, for one hour. If a release has changed since this import, that accepts an upgrade:",
       moving
         .filter(({ needsAdopt }) => needsAdopt)
-        .map(({ name, namespace }) => `keelson adopt helm/${name} -n ${namespace}`),
+        .flatMap((each) => packagesOf(each).map((name) => `keelson adopt helm/${name} -n ${each.namespace}`)),
     ],
     [
       "Commit the directory and let a daemon read it, or apply it once:",
-      moving.length === 0 ? [] : [`keelson apply ${folder}`],
+      all.some(({ outcome }) => outcome === "takes-over") ? [`keelson apply ${folder}`] : [],
     ],
     [
       "Delete Helm's record of the releases that need no package. Unlike helm uninstall, this deletes none of their objects:",
@@ -104,39 +142,9 @@ function stepsOf(releases: readonly ImportedRelease[], { path, hasOverrides }: I
         storage === undefined ? [] : `kubectl delete secret -n ${storage} -l owner=helm,name=${name}`,
       ),
     ],
-    [
-      "When helm list -A no longer shows a release, remove its HelmRelease from Git, or Flux installs it again. Keep its Namespace there, or Flux deletes that. Then:",
-      flux.map((each) => `kubectl delete helmrelease ${named(each)} --ignore-not-found`),
-    ],
-    [
-      "Delete the charts that Flux has left behind. The full name keeps kubectl from deleting a HelmChart of k3s:",
-      flux.flatMap(({ sourceChart }) =>
-        sourceChart
-          ? `kubectl delete helmcharts.source.toolkit.fluxcd.io ${named(sourceChart)} --ignore-not-found`
-          : [],
-      ),
-    ],
+    ...managers.flatMap(({ cleanUp }) => cleanUp),
   ];
   return steps.filter(([, commands]) => commands.length > 0);
-}
-
-function moves({ outcome }: ImportedRelease): boolean {
-  return outcome === "takes-over" || outcome === "needs-no-package";
-}
-
-function named({ name, namespace }: { readonly name: string; readonly namespace: string }): string {
-  return `${shellQuote(name)} -n ${shellQuote(namespace)}`;
-}
-
-/** A parent that still runs can undo the suspension of the HelmRelease that its chart renders. */
-function parentsFirst(releases: readonly ImportedRelease[]): readonly ImportedRelease[] {
-  const parents = new Map(releases.map(({ namespace, name, parent }) => [`${namespace}/${name}`, parent]));
-  const depthOf = ({ parent }: ImportedRelease): number => {
-    const above = new Set<string>();
-    for (let id = parent; id !== undefined && !above.has(id); id = parents.get(id)) above.add(id);
-    return above.size;
-  };
-  return releases.toSorted((a, b) => depthOf(a) - depthOf(b));
 }
 
 function formatSteps(steps: readonly Step[]): string {
@@ -144,5 +152,5 @@ function formatSteps(steps: readonly Step[]): string {
     `  ${at + 1}. ${text}`,
     ...commands.map((each) => `       ${each}`),
   ]);
-  return `Next, in this order:\n${lines.join("\n")}\n`;
+  return steps.length === 0 ? "" : `Next, in this order:\n${lines.join("\n")}\n`;
 }

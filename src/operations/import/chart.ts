@@ -8,6 +8,7 @@ import { type ChartReference, chartVersionOf, helmRepositories, readChartArchive
 import { mergeValues } from "../../source/index.ts";
 import { type AddedFile, type ChartTools, chartArchive } from "../add/chart.ts";
 import type { ChartOrigins } from "../add/chart-origin.ts";
+import type { Clone } from "./clone.ts";
 import type { Declaration } from "./declaration.ts";
 import { parseValues } from "./values-text.ts";
 
@@ -26,6 +27,7 @@ export interface FoundChart {
 export interface ChartSearch extends ChartTools {
   readonly origins: ChartOrigins;
   readonly repos: readonly string[];
+  readonly clone: Clone;
   /** If set, only this chart is tried. */
   readonly chart: string | undefined;
 }

@@ -1,276 +1,205 @@
-import { lstatSync } from "node:fs";
 import { join } from "node:path";
 import type { Settings } from "../../config/index.ts";
-import { MANAGER_KINDS, type OtherManager, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
-import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
-import { withoutCredentials } from "../../log/index.ts";
-import { formatPath } from "../../object/index.ts";
-import type { Term } from "../../runtime/index.ts";
-import { type OperationIo, renderSettings, withClient } from "../../setup/index.ts";
-import { type FoundPackage, findPackages, loadDirectoryOnce } from "../../source/index.ts";
-import { ChartOrigins } from "../add/chart-origin.ts";
+import { describeManager, findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
+import { isKeelsonError, messageOf } from "../../errors/index.ts";
+import { type OperationIo, withClient } from "../../setup/index.ts";
+import { releaseNameOf, requireLocalPath } from "../../source/index.ts";
 import { install } from "../add/files.ts";
-import { type ChartSearch, findChart } from "./chart.ts";
-import { ClusterObjects, type Controller } from "./declaration.ts";
-import { encryptValues } from "./encrypt.ts";
-import { type Installed, readInstalled } from "./installed.ts";
-import { chooseIntegers } from "./integers.ts";
-import { leftWithFlux } from "./left-with-flux.ts";
-import { heldBack, type Nesting, readNesting } from "./nested.ts";
-import { type Comparison, compare, isEmpty, type Parts, packageFiles, requireOpenDefaults } from "./package.ts";
-import { idOf, type ListedRelease, type ReleaseName, selectReleases } from "./releases.ts";
-import { ownSecretName, pathsOf } from "./values.ts";
-
-/** The arguments of `keelson import`. */
-export interface ImportOptions {
-  /** Each is `RELEASE` or `NAMESPACE/RELEASE`. If empty, all releases are imported. */
-  readonly names: readonly string[];
-  /** Further chart repositories to search. */
-  readonly repos: readonly string[];
-  /** The chart of the one release that is named: a folder, an archive or a URL. */
-  readonly chart: string | undefined;
-}
-
-/** The result for one release. A package was written if the outcome is `takes-over` or `differs`. A release that has only the
- * HelmReleases of other imported releases `needs-no-package`. */
-export interface ImportedRelease {
-  readonly name: string;
-  readonly namespace: string;
-  /** The chart's name and version. */
-  readonly chart?: string;
-  readonly outcome: "takes-over" | "needs-no-package" | "differs" | "not-imported";
-  /** How it differs, or why it was not imported. */
-  readonly message?: string;
-  readonly controller?: Controller;
-  /** The release whose chart renders this one's HelmRelease, as `NAMESPACE/NAME`. */
-  readonly parent?: string;
-  /** For a release that needs no package: the namespace of its Secrets, which no take-over moves. */
-  readonly storage?: string;
-  /** The take-over waits for `keelson adopt` even if nothing differs. */
-  readonly needsAdopt?: boolean;
-  /** The paths of the values that were found to be secret, and the file or Secret that has them. */
-  readonly secretValues?: { readonly paths: readonly string[]; readonly file?: string; readonly secret?: string };
-  /** The Secrets that the package reads: the name in `keelson-system`, and the `NAMESPACE/NAME` that it is a copy of. */
-  readonly copies?: readonly { readonly name: string; readonly of: string }[];
-  readonly warnings?: readonly string[];
-}
-
-/** The result of `keelson import`. */
-export interface ImportReport {
-  readonly clusterName: string;
-  readonly path: string;
-  readonly releases: readonly ImportedRelease[];
-  /** The directory has environments or overrides, which the comparison with the cluster has not applied. */
-  readonly hasOverrides: boolean;
-  /** About Flux's objects that stay: those that depend on the releases that move, or own their Namespaces. */
-  readonly warnings?: readonly string[];
-}
-
-interface Context extends Term {
-  readonly settings: Settings;
-  readonly io: OperationIo;
-  readonly cluster: ClusterObjects;
-  readonly search: Omit<ChartSearch, "folder">;
-  readonly selected: readonly ListedRelease[];
-  readonly existing: readonly FoundPackage[];
-}
-
-interface Prepared extends Parts {
-  readonly differences: readonly string[];
-  readonly notes: readonly string[];
-  readonly nesting: Nesting;
-}
-
-/** A release that has only the HelmReleases of others. */
-type OnlyParent = Pick<Prepared, "installed" | "nesting" | "differences">;
-type Result = Prepared | OnlyParent | ImportedRelease;
+import { loadVariants } from "../offline/environment-files.ts";
+import { argoRemains } from "./applications/remains.ts";
+import { valueAt } from "./declaration.ts";
+import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
+import { fluxRemains } from "./kustomizations/remains.ts";
+import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
+import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./release-entry.ts";
+import { idOf } from "./releases.ts";
+import { type Imported, type ImportedUnit, type ImportReport, moves } from "./report.ts";
+import { type ImportOptions, type Selected, select } from "./selection.ts";
+import { keyOf, type Moves, type UnitInputs } from "./unit.ts";
+import { packagesOfUnit, prepareUnit } from "./unit-entry.ts";
 
 /**
- * Runs `keelson import`: writes a package for each selected Helm release. Sends only reads and dry runs to the cluster,
- * and writes only folders that do not exist.
+ * Runs `keelson import`: writes packages for the selected Helm releases, Kustomizations and Applications. Sends only reads
+ * and dry runs to the cluster, and writes only folders that do not exist.
  */
 export async function importReleases(
   settings: Settings,
   options: ImportOptions,
   io: OperationIo,
 ): Promise<ImportReport> {
-  const { signal } = io;
-  const snapshot = await loadDirectoryOnce(settings.addonPath, signal);
-  const [existing, helm] = [findPackages(snapshot), renderSettings(settings, io)];
-  const search = { ...options, settings: helm, signal, origins: new ChartOrigins(helm, signal) };
+  requireLocalPath(settings.addonPath);
+  const { packages: existing, variants } = await loadVariants(settings, io);
   return withClient(settings, io, async (client, clusterName) => {
-    const term = { client, signal };
-    const selected = await selectReleases({ names: options.names, namespace: settings.kubectl.namespace }, term);
-    const context = { ...term, settings, io, cluster: new ClusterObjects(term), search, selected, existing };
-    const results = new Map<ListedRelease, Result>();
-    for (const listed of selected) {
-      io.progress(`importing ${idOf(listed)} (${results.size + 1} of ${selected.length})`);
-      results.set(listed, await prepare(listed, context).catch((error: unknown) => notImported(listed, error)));
-    }
-    keepTogether(results);
-    const packages = new Set([
-      ...existing.flatMap((each) => (each.kind === "valid" ? idOf(each.descriptor.metadata) : [])),
-      ...[...results].flatMap(([listed, result]) => ("notes" in result ? idOf(listed) : [])),
-    ]);
-    const releases = [...results].map(([listed, result]) => {
-      try {
-        if ("notes" in result) return write(result, settings.addonPath, packages);
-        return "installed" in result ? withoutPackage(result) : result;
-      } catch (cause) {
-        const message = `cannot write to ${settings.addonPath} (see --addon-path): ${messageOf(cause)}`;
-        return notImported(listed, new KeelsonError("Unreadable", message.replace(/, \w+ '.*/s, ""), { cause }));
-      }
-    });
-    const hasOverrides = (snapshot.environments?.available?.length ?? 0) + settings.overrides.length > 0;
-    const moving = releases.filter(({ outcome }) => outcome === "takes-over" || outcome === "needs-no-package");
-    const warnings = await leftWithFlux(moving, context.cluster);
-    return { clusterName, path: settings.addonPath, releases, hasOverrides, ...(warnings.length > 0 && { warnings }) };
+    const selected = await select(options, { client, signal: io.signal, settings, io, existing });
+    const { context } = selected;
+    const prepared = await prepareAll(selected);
+    const dependencies = dependenciesOf(orderOf(prepared, selected));
+    const releaseEntries = prepared.releases.map((entry) => write(entry, dependencies, context));
+    const unitEntries = prepared.units.map((entry) => write(entry, dependencies, context));
+    const earlier = await movedEarlier(context);
+    const held = holdsOf([...releaseEntries, ...unitEntries], { dependencies, earlier }, context);
+    const releases = releaseEntries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const units = unitEntries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const moving = new Set([...earlier, ...releases.filter(moves).map(idOfRelease), ...units.filter(moves).map(keyOf)]);
+    const isMoving: Moves = (manager) => moving.has(context.idOfManager(manager));
+    const packages = [...releaseEntries, ...unitEntries].flatMap((entry) => entry.packages);
+    const outcome = { releases, units, packages, moves: isMoving, cluster: context.cluster };
+    const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
+    const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
+    const warnings = [...selected.warnings, ...ofFlux, ...ofArgo];
+    return {
+      ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
+      ...(units.length > 0 && { units, clone: context.clone.folder }),
+      ...(warnings.length > 0 && { warnings }),
+    };
   });
 }
 
-/** Gives linked releases the same outcome: if one is not imported or differs, so do the others. */
-function keepTogether(results: Map<ListedRelease, Result>): void {
-  const prepared = (): readonly (readonly [ListedRelease, OnlyParent])[] =>
-    [...results].flatMap(([listed, result]) => ("installed" in result ? [[listed, result] as const] : []));
-  const heldAmong = (entries: ReturnType<typeof prepared>): ReadonlyMap<string, string> =>
-    heldBack(new Map(entries.map(([listed, { nesting }]) => [idOf(listed), nesting])));
-  const alone = heldAmong(prepared());
-  for (const [listed] of prepared()) {
-    const reason = alone.get(idOf(listed));
-    if (reason !== undefined)
-      results.set(listed, notImported(listed, new KeelsonError("Refused", `it ${reason}: import both`)));
-  }
-  const waiting = heldAmong(prepared().filter(([, { differences }]) => differences.length === 0));
-  for (const [listed, result] of prepared()) {
-    const reason = waiting.get(idOf(listed));
-    if (reason !== undefined) results.set(listed, { ...result, differences: [reason] });
-  }
+interface Prepared {
+  readonly releases: readonly ReleaseEntry[];
+  readonly units: readonly Entry<ImportedUnit>[];
 }
 
-function withPatches(installed: Installed, added: Nesting["patches"]): Installed {
-  const { declared } = installed;
-  if (added.length === 0) return installed;
-  const patches = [...(declared.spec.patches ?? []), ...added];
-  return { ...installed, declared: { ...declared, spec: { ...declared.spec, patches } } };
+/** Releases come first, so that they get their own names. */
+async function prepareAll({ context, releases, units, allUnits }: Selected): Promise<Prepared> {
+  const prepared: { releases: ReleaseEntry[]; units: Entry<ImportedUnit>[] } = { releases: [], units: [] };
+  const progress = (name: string): void => {
+    const done = prepared.releases.length + prepared.units.length;
+    context.io.progress(`importing ${name} (${done + 1} of ${releases.length + units.length})`);
+  };
+  for (const listed of releases) {
+    progress(idOf(listed));
+    const hasTwin = releases.some((each) => each !== listed && each.name === listed.name);
+    // A package that exists may have values that are encrypted for the key of the release's Kustomization.
+    const parent = allUnits.find(({ children }) => children.map(context.idOfManager).includes(idOfRelease(listed)));
+    const inputs = await parent?.inputs().catch(unlessUnreadable);
+    prepared.releases.push(await prepareRelease(listed, { hasTwin, sops: inputs?.sops ?? {} }, context));
+  }
+  for (const unit of units) {
+    progress(keyOf(unit));
+    prepared.units.push(await prepareUnit(unit, context));
+  }
+  // A chart's package lacks the HelmReleases that the chart renders, so it is of no use without their packages.
+  const usable = prepared.releases.filter(({ failure }) => failure === undefined);
+  const alone = heldBack(new Map(usable.map(({ id, linked }) => [id, linked])));
+  const unlessAlone = (entry: ReleaseEntry): ReleaseEntry => {
+    const { name, namespace, chart } = entry.row;
+    const reason = alone.get(entry.id);
+    const row = { name, namespace, ...(chart && { chart }) };
+    return reason === undefined ? entry : failed(entry.id, row, `it ${reason}: import both`);
+  };
+  return { ...prepared, releases: prepared.releases.map(unlessAlone) };
 }
 
-async function prepare(listed: ListedRelease, context: Context): Promise<Prepared | OnlyParent> {
-  const { settings, io, search, client, signal } = context;
-  const folder = join(settings.addonPath, listed.name);
-  requireFreeName(listed, folder, context);
-  const read = await readInstalled(listed, context.cluster);
-  const nesting = await readNesting(read, context.cluster, context);
-  if (nesting.isOnlyParent) return { installed: read, nesting, differences: [] };
-  const installed = withPatches(read, nesting.patches);
-  const { revision, declared, values } = installed;
-  const chart = await findChart(revision, declared, { ...search, folder });
-  requireOpenDefaults({ installed, chart });
-  const selected = new Set(context.selected.map(idOf));
-  const helmReleases = await context.cluster.list(MANAGER_KINDS.HelmRelease);
-  const isStopped = ({ kind, namespace, name }: OtherManager): boolean =>
-    kind === "HelmRelease" &&
-    helmReleases.some(
-      (each) =>
-        each.metadata.namespace === namespace &&
-        each.metadata.name === name &&
-        selected.has(idOf(releaseOfHelmRelease(each))),
-    );
-  const { integers, differences, next } = await chooseIntegers(values, (each) =>
-    compare({ installed, chart, integers: each }, { client, signal, settings: search.settings, isStopped }),
+function unlessUnreadable(error: unknown): UnitInputs | undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+  return undefined;
+}
+
+/** All that a package can depend on: the entries, and what is not selected. */
+function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyMap<string, Ordered> {
+  const { existing, idOfManager } = context;
+  const entries = new Map<string, Entry>([...prepared.releases, ...prepared.units].map((each) => [each.id, each]));
+  const partsOf = (id: string, written: readonly { readonly name: string }[]): Pick<Ordered, "packages" | "stays"> => {
+    const entry = entries.get(id);
+    if (entry !== undefined && entry.failure === undefined) return { packages: entry.packages, stays: false };
+    return { packages: written.map(({ name }) => ({ name, objects: [] })), stays: written.length === 0 };
+  };
+  const all = new Map<string, Ordered>();
+  for (const found of existing.flatMap((each) => (each.kind === "valid" ? each : []))) {
+    const id = idOfRelease({ name: releaseNameOf(found.descriptor), namespace: found.descriptor.metadata.namespace });
+    if (found.descriptor.spec.chart !== undefined)
+      all.set(id, { ...partsOf(id, [found]), needs: [], children: [], covers: [] });
+  }
+  for (const { id, needs = [] } of prepared.releases)
+    all.set(id, { ...partsOf(id, all.get(id)?.packages ?? []), needs, children: [], covers: [] });
+  for (const unit of allUnits)
+    all.set(keyOf(unit), {
+      ...partsOf(keyOf(unit), packagesOfUnit(unit, existing)),
+      needs: unit.needs.map(idOfManager),
+      children: unit.children.map(idOfManager),
+      covers: unit.covers.map(idOfManager),
+    });
+  return all;
+}
+
+/** Writes the new packages of an entry, and warns of the dependencies that they lack. */
+function write<T extends Imported>(
+  entry: Entry<T>,
+  dependencies: ReadonlyMap<string, Dependencies>,
+  { settings: { addonPath } }: Context,
+): Entry<T> {
+  const warnings = new Set(entry.row.warnings);
+  for (const { name, files } of entry.packages) {
+    const { after = [], cyclic = [], lost = [] } = dependencies.get(name) ?? {};
+    if (files === undefined) continue;
+    try {
+      install(join(addonPath, name), files(after), true);
+    } catch (cause) {
+      const why = `cannot write to ${addonPath} (see --addon-path): ${messageOf(cause)}`.replace(/, \w+ '.*/s, "");
+      return failed(entry.id, entry.row, isKeelsonError(cause) ? cause.message : why);
+    }
+    // A dependency that is no add-on would make the package wait forever.
+    for (const id of lost.map((each) => each.replace(/^release /, "")))
+      warnings.add(`it depends on ${id}, which is no package: once it is, add it to keelson.dev/after`);
+    for (const other of cyclic) warnings.add(`it does not wait for ${other}, which needs it to become ready`);
+  }
+  return { ...entry, row: { ...entry.row, warnings: [...warnings] } };
+}
+
+/** The ids of the releases that a package has taken over already, while their HelmRelease is still there. */
+async function movedEarlier(context: Context): Promise<readonly string[]> {
+  const { cluster, existing } = context;
+  const helmReleases = await cluster.list(MANAGER_KINDS.HelmRelease).catch((error: unknown) => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    return [];
+  });
+  const releases = helmReleases.filter((each) => valueAt(each, "spec.suspend") === true).map(releaseOfHelmRelease);
+  const moved: string[] = [];
+  for (const release of releases.filter((each) => packageOfRelease(each, existing) !== undefined))
+    if ((await findReleases(release, context)).length === 0) moved.push(idOfRelease(release));
+  return moved;
+}
+
+/** The entries that are the same as the cluster, but have to wait for another that does not move, each with the reason. */
+function holdsOf(
+  entries: readonly Entry[],
+  known: { readonly dependencies: ReadonlyMap<string, Dependencies>; readonly earlier: readonly string[] },
+  { idOfManager }: Context,
+): ReadonlyMap<string, string> {
+  const owners = new Map(entries.flatMap(({ id, packages }) => packages.map(({ name }) => [name, id])));
+  const requiredBy = ({ packages, managers, linked }: Entry): ReadonlyMap<string, string> => {
+    const after = packages.flatMap(({ name }) => known.dependencies.get(name)?.after ?? []);
+    const readable = managers.filter(({ isForbidden }) => !isForbidden);
+    return new Map([
+      // Its package would wait for that one, and meanwhile nothing would reconcile its objects.
+      ...after
+        .filter((name) => owners.has(name))
+        .map((name) => [owners.get(name) ?? "", `depends on ${name}, which does not move yet`] as const),
+      ...readable.map((each) => [idOfManager(each), `has another manager (${describeManager(each)})`] as const),
+      ...linked,
+    ]);
+  };
+  const same = entries.filter(({ failure, differences }) => failure === undefined && differences.length === 0);
+  return heldBack(
+    new Map([
+      ...known.earlier.map((id) => [id, new Map<string, string>()] as const),
+      ...same.map((entry) => [entry.id, requiredBy(entry)] as const),
+    ]),
   );
-  // A values file cannot win over `valuesFrom`, so such values need a reference of their own.
-  const sops =
-    isEmpty(values.secret) || values.isSecretOverriding
-      ? undefined
-      : await encryptValues(values.secret, { folder, program: settings.sops, environment: io.environment, signal });
-  const notes = [...declared.notes, ...values.notes, ...describeNextUpgrade(next)];
-  const parts = { installed, chart, integers, differences, nesting };
-  if (typeof sops !== "string") return { ...parts, encrypted: sops, notes };
-  return { ...parts, notes: [...notes, `its secret values are behind a reference, because ${sops}`] };
 }
 
-function describeNextUpgrade(next: Comparison["next"]): readonly string[] {
-  if (next === undefined) return [];
-  if (next.kind === "fails") return [`its next upgrade would fail: ${next.message}`];
-  if (next.changes.length === 0) return [];
-  const what = next.isOnlyNewlines
-    ? "changes only the newlines at the end of these texts, as Helm 4 does after Helm 3"
-    : "also changes these fields, which the package renders differently from the release";
-  return [`its next upgrade ${what}: ${next.changes.join("; ")}`];
-}
-
-function requireFreeName(listed: ReleaseName, folder: string, { settings, selected, existing }: Context): void {
-  const other = existing.find(({ name }) => name === listed.name);
-  const taken = other === undefined ? folder : join(settings.addonPath, other.folder);
-  if (other !== undefined || exists(folder)) throw new KeelsonError("Refused", `${taken} exists, and is left as it is`);
-  const twin = selected.find((each) => each !== listed && each.name === listed.name);
-  if (twin === undefined) return;
-  const message = `${idOf(twin)} has the same name, and a directory can have only one of them: name it, as in keelson import ${idOf(listed)}`;
-  throw new KeelsonError("Refused", message);
-}
-
-function exists(path: string): boolean {
-  try {
-    return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-  } catch (cause) {
-    throw new KeelsonError("Unreadable", `cannot read ${path} (see --addon-path): ${messageOf(cause)}`, { cause });
-  }
-}
-
-/** Writes one package. `packages` has the `NAMESPACE/NAME` of every package that the directory will have. */
-function write(prepared: Prepared, root: string, packages: ReadonlySet<string>): ImportedRelease {
-  const { installed, encrypted, differences, notes, nesting } = prepared;
-  const { name, namespace, release, revision, declared, values } = installed;
-  // A dependency that is no add-on would make the package wait forever.
-  const after = declared.dependencies.filter((each) => packages.has(idOf(each)));
-  const lost = declared.dependencies.filter((each) => !after.includes(each));
-  install(join(root, name), packageFiles({ ...prepared, after: after.map((each) => each.name) }), true);
-  const copies = new Map(values.references.map(({ reference, source }) => [reference.name, idOf(source)]));
-  const isOtherTool = declared.controller === undefined && release.controller !== undefined;
-  const warnings = [
-    ...notes,
-    ...nesting.children.map(
-      (each) => `a patch leaves out the HelmRelease of ${idOf(each)}, which becomes a package: keep that patch`,
-    ),
-    ...lost.map((each) => `it depends on ${idOf(each)}, which is no package: once it is, add it to keelson.dev/after`),
-    ...(isOtherTool ? [`${release.controller} manages it: stop that without uninstalling the release`] : []),
-  ];
-  const place = encrypted === undefined ? { secret: ownSecretName(name) } : { file: join(name, encrypted.path) };
-  const paths = pathsOf(values.secret).map((keys) => withoutCredentials(formatPath(keys)));
-  return {
-    name,
-    namespace,
-    chart: `${revision.chart.metadata.name} ${revision.chart.metadata.version}`,
-    outcome: differences.length === 0 ? "takes-over" : "differs",
-    ...(differences.length > 0 && { message: `the release ${differences.join(", and ")}` }),
-    ...(declared.controller && { controller: declared.controller }),
-    ...(nesting.parent && { parent: idOf(nesting.parent) }),
-    needsAdopt: release.controller !== undefined || release.storage !== namespace,
-    ...(paths.length > 0 && { secretValues: { paths, ...place } }),
-    ...(copies.size > 0 && { copies: [...copies].map(([copy, of]) => ({ name: copy, of })) }),
-    ...(warnings.length > 0 && { warnings }),
-  };
-}
-
-function withoutPackage({ installed, nesting, differences }: OnlyParent): ImportedRelease {
-  const { name, namespace, release, revision, declared } = installed;
-  const described = { name, namespace, chart: `${revision.chart.metadata.name} ${revision.chart.metadata.version}` };
-  if (differences.length > 0)
-    return { ...described, outcome: "not-imported", message: `it ${differences.join(", and ")}` };
-  return {
-    ...described,
-    outcome: "needs-no-package",
-    message: `it has only the HelmReleases of ${nesting.children.map(idOf).join(", ")}`,
-    storage: release.storage,
-    ...(declared.controller && { controller: declared.controller }),
-    ...(nesting.parent && { parent: idOf(nesting.parent) }),
-  };
-}
-
-function notImported(listed: ListedRelease, error: unknown): ImportedRelease {
-  if (!isKeelsonError(error) || isAborted(error)) throw error;
-  const { name, namespace } = listed;
-  const chart = "release" in listed ? listed.release.newest.chart.metadata : undefined;
-  const described = chart && { chart: `${chart.name} ${chart.version}` };
-  return { name, namespace, ...described, outcome: "not-imported", message: error.message };
+function resultOf<T extends Imported>(entry: Entry<T>, hold: string | undefined): Omit<T, "outcome"> & Imported {
+  const { failure, differences, packages } = entry;
+  const { warnings = [], ...known } = entry.row;
+  const row = { ...known, ...(warnings.length > 0 && { warnings }) } as Omit<T, "outcome"> & Omit<Imported, "outcome">;
+  const reasons = [...differences, ...(hold === undefined ? [] : [hold])].join(", and ");
+  if (failure !== undefined) return { ...row, outcome: "not-imported", message: failure };
+  if (packages.length === 0)
+    return reasons === ""
+      ? { ...row, outcome: "needs-no-package" }
+      : { ...row, outcome: "not-imported", message: `it ${reasons}` };
+  const named = { ...row, packages: packages.map(({ name }) => name) };
+  if (reasons === "") return { ...named, outcome: "takes-over" };
+  return { ...named, outcome: "differs", message: `${"kind" in row ? "it" : "the release"} ${reasons}` };
 }

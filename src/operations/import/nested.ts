@@ -6,6 +6,7 @@ import { fieldOf, isJsonObject, type KubeObject, parseApiVersion } from "../../o
 import type { Term } from "../../runtime/index.ts";
 import type { PackagePatch } from "../../source/index.ts";
 import { type ClusterObjects, textAt } from "./declaration.ts";
+import { idOfRelease } from "./entry.ts";
 import type { Installed } from "./installed.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 import { formatValues, parseDocuments } from "./values-text.ts";
@@ -42,27 +43,16 @@ export async function readNesting(installed: Installed, cluster: ClusterObjects,
   };
 }
 
-/**
- * The releases that cannot move because one that they are linked with does not, each with the reason. `moving` has the
- * others by `NAMESPACE/NAME`. Pure.
- */
-export function heldBack(
-  moving: ReadonlyMap<string, Pick<Nesting, "parent" | "children">>,
-): ReadonlyMap<string, string> {
-  const held = new Map<string, string>();
-  const stays = (release: ReleaseName): boolean => !moving.has(idOf(release)) || held.has(idOf(release));
-  for (let before = -1; before !== held.size; ) {
-    before = held.size;
-    for (const [id, { parent, children }] of moving) {
-      const child = children.find(stays);
-      if (held.has(id)) continue;
-      if (parent !== undefined && stays(parent))
-        held.set(id, `moves only together with ${idOf(parent)}, whose chart renders its HelmRelease`);
-      else if (child !== undefined)
-        held.set(id, `moves only together with ${idOf(child)}, whose HelmRelease its chart renders`);
-    }
-  }
-  return held;
+/** The releases that this one cannot move without, by the ids of their entries, each with the reason. */
+export function linksOf({ parent, children }: Nesting): ReadonlyMap<string, string> {
+  const link = (other: ReleaseName, why: string): readonly [string, string] => [
+    idOfRelease(other),
+    `moves only together with ${idOf(other)}, ${why}`,
+  ];
+  return new Map([
+    ...(parent === undefined ? [] : [link(parent, "whose chart renders its HelmRelease")]),
+    ...children.map((child) => link(child, "whose HelmRelease its chart renders")),
+  ]);
 }
 
 async function parentOf(

@@ -1,88 +1,46 @@
-// Builds the files of a release's package, and compares the package with the cluster before it is written.
+// Builds a release's package, and compares it with the cluster before it is written.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { describeManager, type OtherManager, previewTakeOver } from "../../controllers/addon/index.ts";
+import { type OtherManager, previewTakeOver } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import {
-  AFTER_ANNOTATION,
-  fieldOf,
-  formatPath,
-  hasNodeNetwork,
-  type JsonObject,
-  leavesOf,
-  PRUNE_ANNOTATION,
-  PRUNE_CONFIRM,
-} from "../../object/index.ts";
+import { fieldOf, formatPath, type JsonObject, leavesOf } from "../../object/index.ts";
 import { type RenderSettings, readChartArchive } from "../../render/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import {
-  DESCRIPTOR_API_VERSION,
-  DESCRIPTOR_FILE,
-  findPackages,
-  loadDirectoryOnce,
-  type PackagePatch,
-  parseDescriptor,
-  type ValuesReference,
-  withClusterValues,
-  withSubcharts,
-} from "../../source/index.ts";
-import type { AddedFile } from "../add/chart.ts";
+import { type PackagePatch, withSubcharts } from "../../source/index.ts";
 import { ORIGIN_ANNOTATION } from "../add/chart-origin.ts";
-import { install } from "../add/files.ts";
 import type { FoundChart } from "./chart.ts";
+import { isEmpty, valuesFile } from "./draft-files.ts";
 import type { Installed } from "./installed.ts";
-import { ownSecretName } from "./values.ts";
-import { formatValues, parseDocuments, parseValues } from "./values-text.ts";
+import { type Opening, type PackagePlace, withoutDraftFolder, withPackage } from "./open-package.ts";
+import type { Draft } from "./unit.ts";
+import { parseDocuments, parseValues } from "./values-text.ts";
 
 /** The parts of a package. */
 export interface Parts {
   readonly installed: Installed;
   readonly chart: FoundChart;
-  /** The file with the secret values. Without it, they are behind a reference. */
-  readonly encrypted?: AddedFile | undefined;
   /** See `spec.integers`. */
   readonly integers?: readonly string[];
-  /** The add-ons that the package waits for. */
-  readonly after?: readonly string[];
 }
 
-/**
- * The files of a package. None has a secret value in clear text.
- *
- * @throws KeelsonError `Refused` if the release makes no valid descriptor, as with a dot in its name
- */
-export function packageFiles({ installed, chart, encrypted, integers, after = [] }: Parts): readonly AddedFile[] {
-  const { name, namespace, revision, values, declared } = installed;
-  const file = (path: string, content: JsonObject): AddedFile => ({ path, bytes: Buffer.from(formatValues(content)) });
+/** The package of a release. */
+export function draftOf({ installed, chart, integers }: Parts): Draft {
+  const { name, namespace, values, declared } = installed;
   const valuesFiles = [
-    ...(isEmpty(chart.defaults) ? [] : [file("defaults.yaml", chart.defaults)]),
-    file("values.yaml", values.plain),
-    ...(encrypted === undefined ? [] : [encrypted]),
+    ...(isEmpty(chart.defaults) ? [] : [valuesFile("defaults.yaml", chart.defaults)]),
+    valuesFile("values.yaml", values.plain),
   ];
-  const own: readonly ValuesReference[] =
-    isEmpty(values.secret) || encrypted !== undefined ? [] : [{ kind: "Secret", name: ownSecretName(name) }];
-  const annotations = withoutEmpty({
-    [ORIGIN_ANNOTATION]: chart.origin,
-    [AFTER_ANNOTATION]: after.join(", "),
-    [PRUNE_ANNOTATION]: hasNodeNetwork(parseDocuments(revision.manifest)) ? PRUNE_CONFIRM : undefined,
-  });
-  const spec = withoutEmpty({
+  const spec = {
     chart: chart.archive.path,
+    releaseName: name,
     valuesFiles: valuesFiles.map(({ path }) => path),
-    valuesFrom: [...values.references.map(({ reference }) => reference), ...own],
+    valuesFrom: values.references.map(({ reference }) => reference),
     values: values.overriding,
     integers,
     ...declared.spec,
     patches: declared.spec.patches?.filter((patch) => !hasSecret(patch, installed)),
-  });
-  const metadata = withoutEmpty({ name, namespace, annotations });
-  const descriptor = file(DESCRIPTOR_FILE, { apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata, spec });
-  const parsed = parseDescriptor(descriptor.bytes);
-  if (parsed.kind === "invalid")
-    throw new KeelsonError("Refused", `its package would be invalid: ${parsed.errors[0]?.message}`);
-  return [chart.archive, ...valuesFiles, descriptor];
+  };
+  const annotations = { [ORIGIN_ANNOTATION]: chart.origin };
+  return { namespace, annotations, spec, files: [chart.archive, ...valuesFiles], secretValues: values.secret };
 }
 
 /**
@@ -106,47 +64,33 @@ export function requireOpenDefaults({ installed, chart: { archive, defaults } }:
 export interface Comparison extends Partial<Pick<Awaited<ReturnType<typeof previewTakeOver>>, "next">> {
   /** How it differs from the release and the cluster. Empty if the take-over changes nothing. */
   readonly differences: readonly string[];
+  /** The managers that the take-over would wait for. */
+  readonly managers: readonly OtherManager[];
 }
 
 /** Compares a package with the release and the cluster, as its take-over and its next upgrade would. */
 export async function compare(
-  parts: Parts,
-  context: Term & {
-    readonly settings: RenderSettings;
-    /** Whether the printed steps stop this manager. */
-    readonly isStopped: (manager: OtherManager) => boolean;
-  },
+  { release }: Installed,
+  place: PackagePlace,
+  context: Term & Opening & { readonly helm: RenderSettings },
 ): Promise<Comparison> {
-  const { installed } = parts;
-  const { name, release, values, declared } = installed;
-  const omitted = (declared.spec.patches ?? []).flatMap((patch, at) =>
-    hasSecret(patch, installed) ? `has a secret in the post-renderers' patch ${at + 1}, which is left out` : [],
-  );
-  // The Secrets do not exist yet, and the user may lack the key to an encrypted file. So all secret values come from memory.
-  const textOf = ({ name: secret, valuesKey }: ValuesReference): string =>
-    values.references.find(({ reference }) => reference.name === secret && reference.valuesKey === valuesKey)?.text ??
-    formatValues(values.secret);
-  const files = packageFiles({ ...parts, encrypted: undefined });
-  const root = mkdtempSync(join(tmpdir(), "keelson-import-"));
   try {
-    install(join(root, name), files, true);
-    const [found] = findPackages(await loadDirectoryOnce(root, context.signal)).map((each) =>
-      withClusterValues(each, (reference) => ({
-        kind: "found",
-        data: new Map([[reference.valuesKey ?? "values.yaml", textOf(reference)]]),
-      })),
+    const { reasons, managers, next } = await withPackage(place, context, (found) =>
+      previewTakeOver(release, found, { ...context, settings: context.helm }),
     );
-    if (found?.kind !== "valid") throw new KeelsonError("Refused", found?.problems[0]?.message ?? "it is no package");
-    const { reasons, managers, next } = await previewTakeOver(release, found, context);
-    const others = managers.filter((each) => !each.isForbidden && !context.isStopped(each));
-    const shared = others.map((each) => `has another manager (${describeManager(each)})`);
-    return { differences: [...omitted, ...reasons, ...shared], next };
+    const shown = next?.kind === "fails" ? { ...next, message: withoutDraftFolder(next.message) } : next;
+    return { differences: reasons, managers, next: shown };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
-    return { differences: [...omitted, `cannot be compared with the package: ${error.message}`] };
-  } finally {
-    rmSync(root, { recursive: true, force: true });
+    return { differences: [`cannot be compared with the package: ${withoutDraftFolder(error.message)}`], managers: [] };
   }
+}
+
+/** A difference for each patch that the package lacks, because it has a secret. */
+export function omittedPatches(installed: Installed): readonly string[] {
+  return (installed.declared.spec.patches ?? []).flatMap((patch, at) =>
+    hasSecret(patch, installed) ? `has a secret in the post-renderers' patch ${at + 1}, which is left out` : [],
+  );
 }
 
 function hasSecret({ patch = "", target }: PackagePatch, { values }: Installed): boolean {
@@ -170,13 +114,4 @@ function hasSecret({ patch = "", target }: PackagePatch, { values }: Installed):
 
 function withoutName(metadata: unknown): JsonObject {
   return { labels: fieldOf(metadata, "labels"), annotations: fieldOf(metadata, "annotations") };
-}
-
-/** Whether a mapping, list or text has no content. */
-export function isEmpty(value: unknown): boolean {
-  return Object.keys(value ?? {}).length === 0;
-}
-
-function withoutEmpty(fields: JsonObject): JsonObject {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => !isEmpty(value)));
 }

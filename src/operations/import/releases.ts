@@ -20,6 +20,8 @@ export type ListedRelease = ReleaseName & ({ readonly release: HelmRelease } | {
 export interface Selection {
   readonly names: readonly string[];
   readonly namespace: string | undefined;
+  /** Whether a name may match no release. */
+  readonly isOptional?: (name: string) => boolean;
 }
 
 /**
@@ -27,7 +29,8 @@ export interface Selection {
  *
  * @throws KeelsonError `NotFound` if a name matches no release
  */
-export async function selectReleases({ names, namespace }: Selection, term: Term): Promise<readonly ListedRelease[]> {
+export async function selectReleases(selection: Selection, term: Term): Promise<readonly ListedRelease[]> {
+  const { names, namespace, isOptional = () => false } = selection;
   const isNamed = (name: string): boolean =>
     names.length === 0 || names.some((each) => each.split("/").at(-1) === name);
   const all = new Map<string, ListedRelease>();
@@ -45,13 +48,17 @@ export async function selectReleases({ names, namespace }: Selection, term: Term
     .filter((each) => each.namespace === (namespace ?? each.namespace))
     .sort((a, b) => compareText(a.name, b.name) || compareText(a.namespace, b.namespace));
   if (names.length === 0) return candidates.filter(isWantedByDefault);
-  const matches = (each: ReleaseName, text: string): boolean => text === each.name || text === idOf(each);
-  const unknown = names.find((text) => !candidates.some((each) => matches(each, text)));
+  const unknown = names.find((text) => !isOptional(text) && !candidates.some((each) => matches(each, text)));
   if (unknown !== undefined) {
     const message = `there is no Helm release ${unknown}${namespace ? ` in ${namespace}` : ""}: see helm list -A; nothing was written`;
     throw new KeelsonError("NotFound", message, { disposition: "user" });
   }
   return candidates.filter((each) => names.some((text) => matches(each, text)));
+}
+
+/** Whether a text is `NAME` or `NAMESPACE/NAME` of an object. */
+export function matches(object: ReleaseName, text: string): boolean {
+  return text === object.name || text === idOf(object);
 }
 
 /** `NAMESPACE/NAME`. */

@@ -15,4 +15,4 @@ export {
   UNMANAGE_FLAGS,
 } from "./other-managers.ts";
 export type { PackagePlan } from "./package-plan.ts";
-export { previewTakeOver } from "./take-over-preview.ts";
+export { previewObjects, previewRender, previewTakeOver } from "./take-over-preview.ts";

@@ -1,12 +1,17 @@
 import { systemClock } from "../../../async/index.ts";
+import type { Render } from "../../../history/index.ts";
+import { type ObjectRef, parseApiVersion } from "../../../object/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import type { ValidPackage } from "../../../source/index.ts";
+import { renderManifests, type ValidPackage } from "../../../source/index.ts";
 import { CapabilityReader } from "./capabilities.ts";
 import type { HelmRelease } from "./helm-release.ts";
 import type { NextUpgrade } from "./next-upgrade.ts";
-import type { OtherManager } from "./other-managers.ts";
+import { type OtherManager, otherManagersOf } from "./other-managers.ts";
 import type { TakeOverContext } from "./take-over-candidate.ts";
+
+type Previewing = Term & { readonly settings: RenderSettings };
+type Output = Pick<Render, "objects" | "hooks">;
 
 /** What would become of a Helm release if a package took it over. */
 interface TakeOverPreview {
@@ -25,14 +30,67 @@ interface TakeOverPreview {
 export async function previewTakeOver(
   release: HelmRelease,
   found: ValidPackage,
-  { settings, ...term }: Term & { readonly settings: RenderSettings },
+  previewing: Previewing,
 ): Promise<TakeOverPreview> {
-  const { ProgramRenders } = await import("./program-renders.ts");
   const { upgradeReasons } = await import("./take-over.ts");
   const { nextUpgrade } = await import("./next-upgrade.ts");
-  const programs = new ProgramRenders(settings, new CapabilityReader(systemClock));
-  const renders = programs.rendersOf(found, { ...term, isPlan: false });
-  const context: TakeOverContext = { ...term, renders, accepted: undefined, overridden: (objects) => objects };
+  const context = await contextOf(found, previewing);
   const compared = await upgradeReasons(release, found, context);
   return { ...compared, next: release.deployed && (await nextUpgrade(release.deployed, found, context)) };
+}
+
+/** What would become of objects without a Helm release if a package took them over. */
+interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers"> {
+  readonly render: Output;
+  /** The package's objects, with the namespaces that they get. */
+  readonly refs: readonly ObjectRef[];
+}
+
+/**
+ * Compares a package of any kind with the objects that run, as {@link previewTakeOver} does with a release.
+ *
+ * @param isExpected whether an object may be missing or change
+ */
+export async function previewObjects(
+  found: ValidPackage,
+  isExpected: (ref: ObjectRef) => boolean,
+  previewing: Previewing,
+): Promise<ObjectsPreview> {
+  const { dryRun, listed } = await import("./take-over-dry-run.ts");
+  const { closestRender } = await import("./take-over-objects.ts");
+  const { markedAmong } = await import("./take-over-wait.ts");
+  const context = await contextOf(found, previewing);
+  const plain = found.descriptor.spec.chart === undefined ? await previewRender(found, previewing) : undefined;
+  const { render, runs } =
+    plain === undefined
+      ? await closestRender(found, false, context)
+      : { render: plain, runs: await dryRun(plain.objects, [], context) };
+  const failure = runs.find((run) => run.failure !== undefined)?.failure;
+  if (failure !== undefined) throw failure;
+  const refOfRun = ({ object, target }: (typeof runs)[number]): ObjectRef => ({
+    group: parseApiVersion(object.apiVersion).group,
+    kind: object.kind,
+    namespace: target.namespace ?? "",
+    name: target.name,
+  });
+  const changes = runs.flatMap((run) => (isExpected(refOfRun(run)) ? [] : run.changes));
+  return {
+    render,
+    refs: runs.map(refOfRun),
+    reasons: changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`],
+    managers: await otherManagersOf(markedAmong(runs), context),
+  };
+}
+
+/** Renders a package for the cluster, as its installation would. */
+export async function previewRender(found: ValidPackage, previewing: Previewing): Promise<Output> {
+  if (found.tree === undefined) return { objects: renderManifests(found), hooks: [] };
+  return (await contextOf(found, previewing)).renders.first(false);
+}
+
+async function contextOf(found: ValidPackage, { settings, client, signal }: Previewing): Promise<TakeOverContext> {
+  const { ProgramRenders } = await import("./program-renders.ts");
+  const programs = new ProgramRenders(settings, new CapabilityReader(systemClock));
+  const renders = programs.rendersOf(found, { client, signal, isPlan: false });
+  return { client, signal, renders, accepted: undefined, overridden: (objects) => objects };
 }

@@ -1,10 +1,10 @@
 // Finds what stays with Flux and is affected by the releases that move, or can still harm them.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
-import { isKeelsonError } from "../../errors/index.ts";
-import { type KubeObject, managerMarksOf } from "../../object/index.ts";
-import { type ClusterObjects, type Controller, listAt, textAt } from "./declaration.ts";
-import { idOf, type ReleaseName } from "./releases.ts";
+import { MANAGER_KINDS } from "../../../controllers/addon/index.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
+import { type KubeObject, managerMarksOf } from "../../../object/index.ts";
+import { type ClusterObjects, type Controller, listAt, textAt } from "../declaration.ts";
+import { idOf, type ReleaseName } from "../releases.ts";
 
 /** A release that moves. */
 type Moving = ReleaseName & { readonly controller?: Controller };
