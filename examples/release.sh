@@ -5,6 +5,7 @@
 #   REGISTRY  the registry and path
 #   KEYS      the folder with cosign.key and each STAGE.kubeconfig; default: your home directory
 #   STABLE    how long a stage must stay healthy before the next one starts; default: 10m
+#   KEELSON_KUBE_VERSION  the clusters' Kubernetes version, for lint; default: the one that Helm assumes
 # If the directory has encrypted files, the plan needs their key, for example in SOPS_AGE_KEY_FILE.
 set -eu
 : "${2:?usage: sh release.sh DIR STAGE...}"
@@ -13,8 +14,11 @@ shift
 
 keelson lint "$directory"
 commit=$(git -C "$directory" rev-parse HEAD)
+# Everyone who can pull the artifact can read its source address, so remove a user and password from it.
+source=$(git -C "$directory" remote get-url origin 2>/dev/null) || source=file://$(git -C "$directory" rev-parse --show-toplevel)
+source=$(printf '%s\n' "$source" | sed 's|^\([a-z+]*://\)[^/]*@|\1|')
 digest=$(flux push artifact "oci://$repository:$commit" --path "$directory" \
-  --source https://git.example.com/platform --revision "main@sha1:$commit" --output json | grep -om1 'sha256:[0-9a-f]*')
+  --source "$source" --revision "main@sha1:$commit" --output json | grep -om1 'sha256:[0-9a-f]*')
 
 # Stop if an add-on is removed that the commit's trailer "Removes:" does not name. Exit code 1 only means "there are changes".
 removes=$(git -C "$directory" log -1 --format='%(trailers:key=Removes,valueonly)')

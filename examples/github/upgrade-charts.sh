@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Opens one pull request for each outdated chart, and adds each cluster's plan as a comment.
 # Usage, in a clean checkout of the main branch: upgrade-charts.sh KUBECONFIG...
+# KEELSON_KUBE_VERSION is the Kubernetes version with which `keelson add` tries a new chart.
 # If an environment's override names its own chart, that chart is not upgraded. Exits with 1 if any step has failed.
 set -euo pipefail
 

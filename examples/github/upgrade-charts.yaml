@@ -29,6 +29,8 @@ jobs:
           # GitHub starts no checks for a pull request of this token. To get them, use a GitHub App's token here and in checkout.
           GH_TOKEN: ${{ github.token }}
           ADDON_PATH: addons
+          # Optional, such as 1.34: `keelson add` tries each new chart without a cluster. The plans use each cluster's version.
+          KEELSON_KUBE_VERSION: ${{ vars.KUBE_VERSION }}
           STAGING: ${{ secrets.STAGING_KUBECONFIG }}
           PRODUCTION: ${{ secrets.PRODUCTION_KUBECONFIG }}
         run: |

@@ -20,6 +20,8 @@ export interface ApiServerOptions extends ControllersOptions {
   readonly port?: number;
   /** Path of the data file of built-in kinds. Defaults to the file that ships with the program. */
   readonly dataFile?: string;
+  /** The version that the server reports, such as `v1.34.3`. It serves the same APIs whatever the version. */
+  readonly version?: string | undefined;
   readonly clock?: Clock;
   /** Serves HTTPS with this certificate and key (PEM); default plain HTTP. */
   readonly tls?: { readonly cert: string; readonly key: string };
@@ -58,7 +60,12 @@ export async function startApiServer(options: ApiServerOptions = {}): Promise<Ap
   const abort = new AbortController();
   // Every open watch adds a listener to this signal, so remove the limit on listeners.
   setMaxListeners(0, abort.signal);
-  const context: HandlerContext = { cluster, types, serverVersion: data.version, signal: abort.signal };
+  const context: HandlerContext = {
+    cluster,
+    types,
+    serverVersion: options.version ?? data.version,
+    signal: abort.signal,
+  };
   const server = options.tls === undefined ? createHttp() : createHttps(options.tls);
   server.on("request", (request, response) => void handleRequest(context, request, response));
   server.keepAliveTimeout = 90_000;

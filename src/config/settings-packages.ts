@@ -63,6 +63,25 @@ export const HELM: Setting<string | undefined> = {
   help: "Helm 4, which renders charts",
 };
 
+/** In the form that an API server reports, such as `v1.34.0`. A real cluster's own version is never replaced. */
+export const KUBE_VERSION: Setting<string | undefined> = {
+  flag: "--kube-version",
+  value: "VERSION",
+  environment: ["KEELSON_KUBE_VERSION"],
+  commands: ["plan", "lint", "rbac"],
+  parse(text) {
+    const [, minor, patch = ".0", suffix = ""] =
+      /^v?([1-9]\d*\.(?:0|[1-9]\d*))(\.(?:0|[1-9]\d*))?((?:-[\w-]+(?:\.[\w-]+)*)?(?:\+[\w-]+(?:\.[\w-]+)*)?)$/.exec(
+        text,
+      ) ?? [];
+    return minor === undefined || text.includes("_") ? malformed("not a version") : ok(`v${minor}${patch}${suffix}`);
+  },
+  fallback: () => undefined,
+  default: "Helm's, or the built-in API server's",
+  accepts: "a Kubernetes version, such as 1.34 or v1.34.3",
+  help: "Kubernetes version for charts that are rendered without a cluster",
+};
+
 export const KUSTOMIZE: Setting<string | undefined> = {
   flag: "--kustomize",
   value: "PROGRAM",

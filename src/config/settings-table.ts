@@ -18,7 +18,15 @@ import {
   TRUTH,
 } from "./settings-kinds.ts";
 import { parseKubectlOptions } from "./settings-kubectl.ts";
-import { ENVIRONMENT, HELM, KUSTOMIZE, OVERRIDES, REGISTRY_CONFIG, ROLLBACK_AFTER } from "./settings-packages.ts";
+import {
+  ENVIRONMENT,
+  HELM,
+  KUBE_VERSION,
+  KUSTOMIZE,
+  OVERRIDES,
+  REGISTRY_CONFIG,
+  ROLLBACK_AFTER,
+} from "./settings-packages.ts";
 import { defaultPruneList, parsePruneList } from "./settings-prune-list.ts";
 import * as values from "./settings-values.ts";
 
@@ -254,6 +262,7 @@ export class SettingsTable {
     help: "directory of the audit journal, and of cached charts, commits and artifacts",
   };
   readonly helm: Setting<string | undefined> = HELM;
+  readonly kubeVersion: Setting<string | undefined> = KUBE_VERSION;
   readonly kustomize: Setting<string | undefined> = KUSTOMIZE;
   readonly sops: Setting<string | undefined> = delivery.SOPS;
   readonly gitUsername: Setting<string> = delivery.GIT_USERNAME;

@@ -50,7 +50,7 @@ export { type ConfigMapNames, configMaps } from "./offline/config-maps.ts";
 export { images } from "./offline/images.ts";
 export { lint } from "./offline/lint.ts";
 export { override } from "./offline/override.ts";
-export { renderPackage } from "./offline/render-packages.ts";
+export { describeOffline, renderPackage } from "./offline/render-packages.ts";
 export { type ValuesReport, values, valuesOffline } from "./offline/values.ts";
 export type * from "./reports.ts";
 export { sriovNamespace } from "./sriov/installation.ts";

@@ -31,6 +31,8 @@ import type { Workspace } from "./workspace.ts";
 export interface ChartContext {
   /** Without a client, `lookup` finds nothing and `.Capabilities` has Helm's defaults. */
   readonly client?: RenderClient | undefined;
+  /** The Kubernetes version that replaces Helm's default. Ignored if there is a client. */
+  readonly kubeVersion?: string | undefined;
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
@@ -97,17 +99,14 @@ export async function requireHelm4(workspace: Workspace): Promise<void> {
 /** Runs `helm template`. */
 export async function renderChart(
   found: ChartPackage,
-  { client, isUpgrade, previous, mapLookup }: ChartContext,
+  context: ChartContext,
   workspace: Workspace,
 ): Promise<RenderedChart> {
+  const { client, previous } = context;
   const values = chartValues(found);
   const loaded = await loadChart(found, workspace);
   if (loaded.archive === undefined) rejectLeftovers(loaded.base, loaded.files);
-  const args = [
-    ...(await placeInput({ ...found, ...loaded, values }, workspace)),
-    ...integerArguments(found, values),
-    ...(isUpgrade ? ["--is-upgrade"] : []),
-  ];
+  const args = [...(await placeInput({ ...found, ...loaded, values }, workspace)), ...integerArguments(found, values)];
   const files = withSubcharts(loaded.files);
   const text = new ChartText(files, values);
   const origin = posix.join(found.folder, loaded.base);
@@ -115,17 +114,10 @@ export async function renderChart(
   let looksUp = false;
   const run = async (crds: PromisedCrds): Promise<readonly ManifestObject[]> => {
     await output.clear();
-    if (client === undefined) await workspace.run("helm", args);
-    else {
-      // Skip Helm's OpenAPI validation: the API server validates each object when it is applied.
-      const flags = ["--dry-run=server", "--disable-openapi-validation", "--qps=200"];
-      const onLookup = (): void => {
-        looksUp = true;
-      };
-      await withApiGateway({ client, crds, onLookup, mapLookup }, workspace, (kubeconfig) =>
-        workspace.run("helm", [...args, ...flags, `--kubeconfig=${kubeconfig}`]),
-      );
-    }
+    const onLookup = (): void => {
+      looksUp = true;
+    };
+    await runTemplate(args, { ...context, crds, onLookup }, workspace);
     return output.read();
   };
   const { readsCluster, usesRevision, mayGenerate } = text;
@@ -152,6 +144,23 @@ export async function renderChart(
   };
 }
 
+/** Runs Helm with the arguments of {@link placeInput}, and with those for the cluster. */
+export async function runTemplate(
+  input: readonly string[],
+  context: ChartContext & { readonly crds?: PromisedCrds; readonly onLookup?: () => void },
+  workspace: Workspace,
+): Promise<string> {
+  const { client, isUpgrade, kubeVersion } = context;
+  const args = [...input, ...(isUpgrade ? ["--is-upgrade"] : [])];
+  if (client === undefined)
+    return workspace.run("helm", kubeVersion === undefined ? args : [...args, `--kube-version=${kubeVersion}`]);
+  // Skip Helm's OpenAPI validation: the API server validates each object when it is applied.
+  const flags = ["--dry-run=server", "--disable-openapi-validation", "--qps=200"];
+  return withApiGateway({ ...context, client }, workspace, (kubeconfig) =>
+    workspace.run("helm", [...args, ...flags, `--kubeconfig=${kubeconfig}`]),
+  );
+}
+
 /** Reads a package's chart. Runs Helm only to pull an OCI chart that is not yet cached in the state directory. */
 export async function loadChart({ chart: written, tree }: ChartPackage, workspace: Workspace): Promise<LoadedChart> {
   const path = posix.join(written, ".");
@@ -170,7 +179,7 @@ export async function loadChart({ chart: written, tree }: ChartPackage, workspac
  * Writes the chart and its values to the workspace, and returns the arguments for Helm. The values are passed in a file,
  * because other processes can read command-line arguments.
  */
-async function placeInput(
+export async function placeInput(
   {
     descriptor,
     archive,

@@ -1,11 +1,11 @@
 import type { Settings } from "../config/index.ts";
-import type { RenderSettings } from "../render/index.ts";
+import type { ChartContext, RenderSettings } from "../render/index.ts";
 import type { OperationIo } from "./io.ts";
 
-/** How Helm and kustomize are run. */
+/** How Helm and kustomize are run, and the Kubernetes version for a render without a cluster. */
 export function renderSettings(
-  { helm, kustomize, registryConfig, registryCa, stateDirs }: Settings,
+  { helm, kustomize, registryConfig, registryCa, stateDirs, kubeVersion }: Settings,
   { environment }: Pick<OperationIo, "environment">,
-): RenderSettings {
-  return { helm, kustomize, registryConfig, registryCa, stateDirs, environment };
+): RenderSettings & Pick<ChartContext, "kubeVersion"> {
+  return { helm, kustomize, registryConfig, registryCa, stateDirs, environment, kubeVersion };
 }

@@ -126,6 +126,7 @@ function limitOf(options: BackedInvocation["options"]): number | undefined {
 function commandOf({ settings, options }: BackedInvocation, { environment = [] }: PlanReport): string {
   const flags = [
     ...["addon", "snapshot"].map((name) => [name, options.get(name)]),
+    ["kube-version", options.has("offline") ? settings.kubeVersion : undefined],
     ["environment", environment.join(",") || (settings.environment && "none")],
     ...settings.overrides.map((path) => ["overrides", path]),
   ].flatMap(([name, value]) => (value === undefined ? [] : `--${name} ${shellQuote(value)}`));

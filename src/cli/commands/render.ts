@@ -33,6 +33,11 @@ export const renderCommand: Command = {
       repeated: true,
       help: "environment whose overrides to merge into a package (default: KEELSON_ENVIRONMENT)",
     },
+    {
+      name: "kube-version",
+      value: "VERSION",
+      help: "Kubernetes version for a package's chart (default: KEELSON_KUBE_VERSION, else Helm's)",
+    },
     { name: "text", help: "print the rendered text of one template as it is" },
     {
       name: "functions",
@@ -86,15 +91,26 @@ async function printPackage(
   path: string,
   { host, options, allOf }: Pick<Invocation, "host" | "options" | "allOf">,
 ): Promise<number | undefined> {
-  const { renderPackage } = await import("../../operations/index.ts");
+  const { describeOffline, renderPackage } = await import("../../operations/index.ts");
   const { environment, signal } = host;
   const given = ["overrides", "environment"].filter((name) => options.has(name));
   const flags = new Map(given.map((name) => [`--${name}`, allOf(name).join(",")]));
+  const version = options.get("kube-version");
+  if (version !== undefined) flags.set("--kube-version", version);
   const settings = (await host.loadBackend()).loadSettings({ command: "lint", flags, environment, facts: host.facts });
-  const { helm, kustomize, registryConfig, registryCa, overrides, environment: selected } = settings;
+  const {
+    helm,
+    kustomize,
+    registryConfig,
+    registryCa,
+    overrides,
+    environment: selected,
+    addonPath,
+    kubeVersion,
+  } = settings;
   const rendered = await renderPackage(
     path,
-    { helm, kustomize, registryConfig, registryCa, overrides, selected, environment, addonPath: settings.addonPath },
+    { helm, kustomize, registryConfig, registryCa, overrides, selected, environment, addonPath, kubeVersion },
     signal,
   );
   if (rendered === undefined && given.length > 0)
@@ -113,10 +129,7 @@ async function printPackage(
   const { maskFields } = await import("../../object/index.ts");
   const { objects, hooks, problems, chart } = rendered;
   host.stdout.write([...objects, ...hooks].map((object) => formatYaml(maskFields(treeOf(object)))).join("---\n"));
-  if (chart !== undefined)
-    host.stderr.write(
-      "keelson: rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults\n",
-    );
+  if (chart !== undefined) host.stderr.write(`keelson: rendered without a cluster: ${describeOffline(kubeVersion)}\n`);
   for (const problem of problems) host.stderr.write(problemLine(problem));
   return problems.length === 0 ? EXIT.ok : EXIT.changes;
 }

@@ -45,7 +45,7 @@ export async function planOffline(
 ): Promise<PlanReport> {
   const state = snapshot === undefined ? {} : { snapshot: await readSnapshot(snapshot) };
   // Run no controllers, so that the saved state stays exactly as it is.
-  const server = await startServer({ controllers: false, ...state });
+  const server = await startServer({ controllers: false, version: settings.kubeVersion, ...state });
   const client = clientOfServer(server, settings.kubectl.namespace);
   const ports = {
     client,

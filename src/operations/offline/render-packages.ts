@@ -12,7 +12,13 @@ import {
   type ManifestSnapshot,
 } from "../../manifest/index.ts";
 import { digestOf } from "../../object/index.ts";
-import { type ChartVersion, type Rendered, Renderer, type RenderSettings } from "../../render/index.ts";
+import {
+  type ChartContext,
+  type ChartVersion,
+  type Rendered,
+  Renderer,
+  type RenderSettings,
+} from "../../render/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { commandSource, isSingleFile, renderSettings } from "../../setup/index.ts";
 import type {
@@ -41,6 +47,7 @@ import {
 } from "../../source/index.ts";
 
 const WITHOUT_CLUSTER = "spec.valuesFrom is not read without a cluster: pass example values with --overrides";
+const WITHOUT_VERSION = "Helm assumed its own Kubernetes version: pass the cluster's with --kube-version";
 
 /** A package as it renders without a cluster: `lookup` finds nothing, and `.Capabilities` has Helm's defaults. */
 export interface OfflinePackage extends PackageContent {
@@ -62,7 +69,7 @@ export interface OfflineDirectory {
   readonly packages: readonly OfflinePackage[];
 }
 
-interface OfflineOptions extends RenderSettings {
+interface OfflineOptions extends RenderSettings, Pick<ChartContext, "kubeVersion"> {
   readonly isPartial: boolean;
   readonly defaultNamespace?: string | undefined;
   /** A cache of renders, by package folder and input. */
@@ -79,7 +86,7 @@ export async function loadOffline(settings: Settings, io: OfflineIo): Promise<Of
       environments: files.environments.available.join(", "),
     });
   const loaded = await renderOffline(files, offlineOptions(settings, io), io.signal);
-  warnOfCharts([loaded], io);
+  warnOfCharts([loaded], settings, io);
   return loaded;
 }
 
@@ -95,7 +102,7 @@ export async function loadEachOffline(settings: Settings, io: OfflineIo): Promis
   const loaded = names.length === 0 ? [await renderOffline(first, options, io.signal)] : [];
   for (const name of names)
     loaded.push(await renderOffline(await loadEnvironment(source, [name], io.signal), options, io.signal));
-  warnOfCharts(loaded, io);
+  warnOfCharts(loaded, settings, io);
   return loaded;
 }
 
@@ -120,9 +127,16 @@ function offlineOptions(settings: Settings, io: OperationIo): OfflineOptions {
   };
 }
 
-function warnOfCharts(loaded: readonly OfflineDirectory[], { log }: OperationIo): void {
+function warnOfCharts(loaded: readonly OfflineDirectory[], { kubeVersion }: Settings, { log }: OperationIo): void {
   if (loaded.some(({ packages }) => packages.some(({ chart }) => chart !== undefined)))
-    log.warn("Charts were rendered without a cluster: lookup finds nothing, and .Capabilities has Helm's defaults");
+    log.warn(`Charts were rendered without a cluster: ${describeOffline(kubeVersion)}`);
+}
+
+/** How a render without a cluster differs from one with a cluster. */
+export function describeOffline(kubeVersion: string | undefined): string {
+  const capabilities =
+    kubeVersion === undefined ? "Helm's defaults" : `Kubernetes ${kubeVersion} and Helm's default APIs`;
+  return `lookup finds nothing, and .Capabilities has ${capabilities}`;
 }
 
 /**
@@ -135,11 +149,12 @@ async function renderOffline(
 ): Promise<OfflineDirectory> {
   const renderer = new Renderer(options);
   const { renders = new Map<string, Promise<OfflinePackage>>() } = options;
-  const renderOnce = (found: FoundPackage): Promise<OfflinePackage> => {
+  const renderOnce = async (found: FoundPackage): Promise<OfflinePackage> => {
     const key = digestOf([found.folder, found.input, found.kind === "valid" && [found.descriptor, found.annotations]]);
-    const rendered = renders.get(key) ?? renderOne(found, renderer, signal);
+    const rendered = renders.get(key) ?? renderOne(found, renderer, { kubeVersion: options.kubeVersion, signal });
     renders.set(key, rendered);
-    return rendered;
+    // Another environment may set the same values in other files.
+    return { ...(await rendered), found };
   };
   const render = async (snapshot: ManifestSnapshot, found: readonly FoundPackage[]): Promise<OfflineDirectory> => {
     const packages = await Promise.all(found.map(renderOnce));
@@ -156,7 +171,7 @@ async function renderOffline(
 }
 
 /** How one package is rendered. */
-interface PackageOptions extends RenderSettings {
+interface PackageOptions extends RenderSettings, Pick<ChartContext, "kubeVersion"> {
   readonly overrides?: readonly string[] | undefined;
   readonly addonPath?: string | undefined;
   /** The environments that `--environment` selects. */
@@ -212,7 +227,11 @@ export async function renderPackage(
   return { name: undefined, folder: basename(folder), hooks: [], ...rendered, objects, problems: snapshot.problems };
 }
 
-async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortSignal): Promise<OfflinePackage> {
+async function renderOne(
+  found: FoundPackage,
+  renderer: Renderer,
+  { kubeVersion, signal }: Pick<ChartContext, "kubeVersion"> & { readonly signal: AbortSignal },
+): Promise<OfflinePackage> {
   const { name, folder } = found;
   const annotations = found.kind === "valid" ? found.annotations : undefined;
   const valuesFrom = referencesOf(found);
@@ -221,7 +240,7 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
   try {
     const listed = (): Rendered => ({ objects: renderManifests(found), hooks: [], warnings: [] });
     const { objects, hooks, warnings, chart, traits } =
-      found.tree === undefined ? listed() : await renderer.render(found, {}, signal);
+      found.tree === undefined ? listed() : await renderer.render(found, { kubeVersion }, signal);
     const refused = chart === undefined ? objects.filter(isHookOutsideSync) : [];
     if (refused.length > 0) throw new KeelsonError("Refused", describeHooksOutsideSync(refused));
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
@@ -244,7 +263,10 @@ async function renderOne(found: FoundPackage, renderer: Renderer, signal: AbortS
   } catch (error) {
     if (isAborted(error)) throw error;
     const mayLackValues = valuesFrom.length > 0 && isKeelsonError(error, "InvalidTemplate");
-    const message = mayLackValues ? `${messageOf(error)} (${WITHOUT_CLUSTER})` : messageOf(error);
+    // Helm has one exit code for all errors, so only its words show that the version may be the cause.
+    const mayLackVersion = kubeVersion === undefined && /kubeVersion|Kubernetes v?\d/i.test(messageOf(error));
+    const hints = [...(mayLackValues ? [WITHOUT_CLUSTER] : []), ...(mayLackVersion ? [WITHOUT_VERSION] : [])];
+    const message = [messageOf(error), ...hints.map((hint) => `(${hint})`)].join(" ");
     return { ...nothing, problems: [packageProblem(folder, { message })] };
   }
 }
