@@ -71,10 +71,11 @@ export {
   pathInPackage,
   unreadFiles,
 } from "./packages/named-paths.ts";
+export { ownReleaseName, type ReleaseRef, releaseOf } from "./packages/release.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";
-export { describeValueSources, valueLeaves } from "./packages/value-sources.ts";
+export { describeValueSources, sourcedValues, valueLeaves } from "./packages/value-sources.ts";
 export type { PackageContent } from "./packages/with-packages.ts";
 export { isFromCrds, missingNamespaces, renderManifests, withPackages } from "./packages/with-packages.ts";
 export { confidentialValues } from "./sops/confidential-values.ts";
