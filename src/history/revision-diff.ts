@@ -1,5 +1,12 @@
 import { secretMaskOf, treeOf } from "../manifest/index.ts";
-import { type FieldChange, fieldDiff, type ObjectRef, refKey, type SecretMask } from "../object/index.ts";
+import {
+  differsOnlyInMasks,
+  type FieldChange,
+  fieldDiff,
+  type ObjectRef,
+  refKey,
+  type SecretMask,
+} from "../object/index.ts";
 import type { Revision, RevisionObject } from "./revision.ts";
 
 /** One object that differs between two revisions. */
@@ -27,7 +34,9 @@ export function diffRevisions(
 }
 
 /** The mask for the Secrets in these revisions. */
-export function maskOfRevisions(...revisions: readonly Pick<Revision, "contents">[]): SecretMask {
+export function maskOfRevisions(
+  ...revisions: readonly { readonly contents: readonly Pick<RevisionObject, "manifest">[] }[]
+): SecretMask {
   return secretMaskOf(revisions.flatMap(({ contents }) => contents.map(({ manifest }) => manifest)));
 }
 
@@ -42,5 +51,6 @@ function changeOf(before: RevisionObject | undefined, after: RevisionObject | un
   const action = before === undefined ? "added" : after === undefined ? "removed" : "changed";
   const { file, line } = shown.manifest.origin;
   const [was, is] = [before, after].map((object) => object && treeOf(object.manifest));
+  if (was && is && before?.mode === after?.mode && differsOnlyInMasks(was, is)) return [];
   return { action, ref: shown.ref, file, line, fields: fieldDiff(was, is, { ignore: [] }) };
 }

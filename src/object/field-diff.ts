@@ -3,6 +3,7 @@ import { canonicalJson, isJsonObject } from "./json.ts";
 import { equalJson, fieldNamesOf, fieldOf } from "./json-value.ts";
 import { guessKeyNames, keyOf } from "./list-keys.ts";
 import { maskSecretPair } from "./mask-secret.ts";
+import { isMaskAnnotation, withoutMasks } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
 
 /** One changed field. `before` is undefined if the field was added, and `after` is undefined if the field was removed. */
@@ -33,6 +34,7 @@ export const SERVER_FIELDS: readonly string[] = [
  * The differences between two objects, in field order. List items are paired by guessed key fields (such as name, or port
  * and protocol), otherwise by position. If a list was only reordered, the result has one change that shows the items' keys
  * before and after. An absent object is treated as empty. A Secret's values are masked ({@link maskSecretPair}).
+ * The annotations that list masked fields are not compared.
  */
 export function fieldDiff(
   before: KubeObject | undefined,
@@ -41,8 +43,13 @@ export function fieldDiff(
 ): readonly FieldChange[] {
   const masked = maskSecretPair(before, after);
   const diff: Diff = { ignore: new Set(options.ignore ?? SERVER_FIELDS), changes: [] };
-  diffObject(diff, [], { before: masked.before ?? {}, after: masked.after ?? {} });
+  diffObject(diff, [], { before: compared(masked.before), after: compared(masked.after) });
   return diff.changes;
+}
+
+function compared(object: KubeObject | undefined): object {
+  if (object === undefined) return {};
+  return Object.keys(object.metadata?.annotations ?? {}).some(isMaskAnnotation) ? withoutMasks(object) : object;
 }
 
 interface Diff {

@@ -83,6 +83,7 @@ export {
   mistypedMarks,
   protectionKeys,
 } from "./marks.ts";
+export { isCredentialName, isHostSetting, onlyEndsLikeCredential } from "./mask-names.ts";
 export {
   isSecret,
   /** @internal For tests. */
@@ -90,9 +91,10 @@ export {
   maskSecretPair,
 } from "./mask-secret.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
-export { CREDENTIAL_NAME, SecretMask } from "./mask-values.ts";
+export { SecretMask } from "./mask-values.ts";
 export type { Leaf } from "./masked-fields.ts";
 export {
+  differsOnlyInMasks,
   isMaskAnnotation,
   leavesOf,
   MASKED_ANNOTATION,

@@ -10,6 +10,9 @@ const MIN_VALUE = 4;
 /** If a message and a secret value have this many consecutive characters in common, that part of the message is masked. */
 const MIN_RUN = 12;
 
+/** A part of a text. */
+export type Span = readonly [at: number, length: number];
+
 /** The forms in which a value may appear in a program's output: quoted, URL-encoded, in base64, and split into lines. */
 export function formsOf(value: string): readonly string[] {
   const query = new URLSearchParams({ v: value }).toString().slice(2);
@@ -38,7 +41,7 @@ export function maskedValuesOf(object: KubeObject): readonly string[] {
 export function maskText(message: string, values: readonly unknown[]): string {
   if (values.length === 0) return message;
   const forms = [...new Set(values.map(String).flatMap(formsOf))];
-  const spans: (readonly [number, number])[] = [];
+  const spans: Span[] = [];
   const hide = (at: number, length: number): void => void spans.push([at, length]);
   const runs = runsOf(message);
   for (const form of forms) {
@@ -55,7 +58,7 @@ export function maskText(message: string, values: readonly unknown[]): string {
 }
 
 /** Replaces these parts of a message with `***`. They may overlap. */
-export function withoutSpans(message: string, spans: readonly (readonly [at: number, length: number])[]): string {
+export function withoutSpans(message: string, spans: readonly Span[]): string {
   if (spans.length === 0) return message;
   const hidden = new Uint8Array(message.length);
   for (const [at, length] of spans) hidden.fill(1, at, at + length);

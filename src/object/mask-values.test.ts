@@ -41,6 +41,82 @@ describe("SecretMask", () => {
     ]);
   });
 
+  it("masks only the secret values if both sides of a change have the same ones", () => {
+    const key = "-----BEGIN PRIVATE KEY-----\n  hiddenhiddenhidden\n  hidden=\n  -----END PRIVATE KEY-----";
+    const file = (mtu: number): string => `mtu: ${mtu}\nv: hidden-one\napi_token: hidden-other\nkey: |\n  ${key}\n`;
+    const changes = [
+      { path: "data.file", before: file(1440), after: file(1400) },
+      { path: "args", before: ["-v=1", "-p=hidden-one"], after: ["-v=2", "-p=hidden-one"] },
+    ];
+
+    const [ofFile, ofArgs] = maskOf({ v: "hidden-one" }).changes(changes);
+
+    expect(ofFile?.after).toBe(
+      "mtu: 1400\nv: ***\napi_token: ***\nkey: |\n  -----BEGIN PRIVATE KEY-----\n  ***\n  -----END PRIVATE KEY-----\n",
+    );
+    expect(ofArgs).toMatchObject({ before: ["-v=1", "-p=***"], after: ["-v=2", "-p=***"] });
+  });
+
+  it.each([
+    ["one of two is rotated", "hidden-one hidden-old", "hidden-one hidden-two"],
+    ["one replaces another", "hidden-one hidden-old", "hidden-one hidden-one"],
+    ["the old one contains the new one", "hidden-one2024", "hidden-one"],
+  ])("masks the whole field if %s", (_, before, after) => {
+    expect(maskOf({ a: "hidden-one", b: "hidden-two" }).changes([{ path: "v", before, after }])).toEqual([
+      { path: "v", before: "***", after: "*** (changed)" },
+    ]);
+  });
+
+  it.each([
+    ["url", "registry.example.com", true],
+    ["registryURL", "https://registry.example.com:5000/", true],
+    ["DB_HOST", "database-primary", true],
+    ["endpoint", "10.20.30.40:9000", true],
+    ["token", "registry.example.com", false],
+    ["url", "abcdef.0123456789abcdef", false],
+    ["url", "eyJhbGci.eyJzdWIi.SflKxw", false],
+    ["url", "https://en4x7q1m5n0b4v6k2j9.hooks.example.com", false],
+    ["server", "opensesame", false],
+    ["url", "https://hooks.example.com/opensesame", false],
+    ["host", "example.com?key=opensesame", false],
+    ["url", "https://opensesame@example.com", false],
+  ])("treats %s: %s as public outside its Secret: %s", (key, value, isPublic) => {
+    expect(maskOf({ [key]: value }).text(`got ${value}`)).toBe(isPublic ? `got ${value}` : "got ***");
+  });
+
+  it("masks a URL's tokens on their own, but not its host", () => {
+    const mask = maskOf({ url: "https://user0123456789@hooks.example.com/api/path0123456789?id=query0123456789" });
+
+    expect(mask.text("user0123456789 path0123456789 query0123456789 hooks.example.com/api")).toBe(
+      "*** *** *** hooks.example.com/api",
+    );
+  });
+
+  it("masks an encrypted host name, and a short encrypted password", () => {
+    const metadata = { name: "s", annotations: { "keelson.dev/masked": "stringData" } };
+    const stringData = { host: "internal.example.com", password: "sesame", port: "5432" };
+    const mask = new SecretMask(() => [{ apiVersion: "v1", kind: "Secret", metadata, stringData }]);
+    const change = { path: "image", before: "internal.example.com/a:1", after: "internal.example.com/a:2" };
+
+    expect(mask.changes([change])).toEqual([{ path: "image", before: "***/a:1", after: "***/a:2" }]);
+    expect(mask.text("sesame fails on port 5432")).toBe("*** fails on port 5432");
+  });
+
+  it.each([
+    ["MAX_TOKENS", "2"],
+    ["LLM_MAX_OUTPUT_TOKENS", "2"],
+    ["CACHE_BYPASS", "2"],
+    ["cacheBypass", "2"],
+    ["API_TOKENS", "*** (changed)"],
+    ["MAX_PASSWORD", "*** (changed)"],
+    ["STANDBYPASS", "*** (changed)"],
+    ["DB_PASS", "*** (changed)"],
+  ])("shows a change of the variable %s as %s", (name, shown) => {
+    const [change] = maskOf({}).changes([{ path: `env[name=${name}].value`, before: "1", after: "2" }]);
+
+    expect(change?.after).toBe(shown);
+  });
+
   it("masks credentials by their form, which is all that an earlier release's render shows of them", () => {
     const changes = [
       { path: "data.url", before: "db://app:hidden@one/app", after: "db://app:$(PASSWORD)@two/app" },

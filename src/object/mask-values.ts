@@ -2,26 +2,17 @@
 // the Secrets that the reader knows, wherever they appear.
 
 import { isJsonObject } from "./json.ts";
-import { fieldOf } from "./json-value.ts";
+import { equalJson } from "./json-value.ts";
+import { isCredentialName } from "./mask-names.ts";
 import { isSecret, maskSecret } from "./mask-secret.ts";
-import { formsOf, maskedValuesOf, maskText, withoutSpans } from "./mask-text.ts";
+import { credentialSpansIn, listedValuesOf, MIN_LENGTH, secretFormsOf, URL_PASSWORD } from "./mask-secret-texts.ts";
+import { maskText, type Span, withoutSpans } from "./mask-text.ts";
 import { leavesOf } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
 
-/** Matches the name of a value or variable that contains a credential. */
-export const CREDENTIAL_NAME: RegExp =
-  /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
-
 const MASK = "***";
-/** Shorter values of a Secret, such as ports, often occur in unrelated text. */
-const MIN_LENGTH = 8;
 const MAX_REMEMBERED = 1_000;
-/** Matches the keys of a Secret that say where a credential is used. */
-const ADDRESS_KEY = /(?:^|[-_.])(?:user|username|name|namespace|host|hostname|database|dbname|region|bucket|type)$/i;
-/** Matches the password in a URL, unless it refers to a variable. */
-const URL_PASSWORD = /(?<=:\/\/[^/\s:@]{0,256}:)(?!\$[({])[^/\s@]+(?=@)/g;
-/** Matches `name: value`, `name=value` and `"name": "value"`. */
-const SETTING = /(?<![\w.-])([\w.-]+)["']?[ \t]*[:=][ \t]*["']?([^\s"',;&{]+)/g;
+const WORD_CHARACTER = /[A-Za-z0-9]/;
 /** Matches the path of an environment variable's value, and captures the variable's name. */
 const VARIABLE_PATH = /\benv\[name=([^\]]+)\]\.value$/;
 
@@ -31,6 +22,9 @@ interface Change {
   readonly before?: unknown;
   readonly after?: unknown;
 }
+
+/** What is masked in a value: each secret value, each text that has one, or all of its texts. */
+type Extent = "matches" | "texts" | "all";
 
 interface Known {
   /** The values of the Secrets in all their forms, by their first {@link MIN_LENGTH} characters. */
@@ -59,25 +53,32 @@ export class SecretMask {
     return masked;
   }
 
+  /** Masks the messages in an Event or in an object's status. Call it before they are shortened, which can cut a value in two. */
+  messages(object: KubeObject): KubeObject {
+    const visit = (value: unknown, key: string): unknown => {
+      if (Array.isArray(value)) return value.map((item) => visit(item, key));
+      if (isJsonObject(value))
+        return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, visit(part, name)]));
+      return key === "message" && typeof value === "string" ? this.text(value) : value;
+    };
+    const { metadata, spec, ...rest } = object;
+    return { ...object, ...(visit(rest, "") as object) };
+  }
+
   /** Masks an object. Its name and namespace stay visible. */
   object(object: KubeObject): KubeObject {
     const { apiVersion, kind, metadata } = object;
-    const masked = this.#masked(maskSecret(object)) as KubeObject;
+    const masked = this.#masked(maskSecret(object), "texts") as KubeObject;
     const identity = { name: metadata.name, ...(metadata.namespace && { namespace: metadata.namespace }) };
     return { ...masked, apiVersion, kind, metadata: { ...masked.metadata, ...identity } } as KubeObject;
   }
 
-  /**
-   * Masks a diff in which the fields that annotations list are already masked. If one side of a change has a secret value,
-   * the other side is masked too: it may have the previous password, which no Secret contains any more.
-   */
+  /** Masks a diff in which the fields that annotations list are already masked. */
   changes<T extends Change>(changes: readonly T[]): readonly T[] {
     return changes.map((change) => {
-      const { path, before, after } = change;
-      const isReplaced = before !== undefined && after !== undefined;
-      const isWhole =
-        CREDENTIAL_NAME.test(VARIABLE_PATH.exec(path)?.[1] ?? "") || (isReplaced && this.reveals([before, after]));
-      const [was, is] = [before, after].map((side) => this.#masked(side, isWhole));
+      const { before, after } = change;
+      const extent = this.#extentOf(change);
+      const [was, is] = [before, after].map((side) => this.#masked(side, extent));
       const looksEqual = typeof is === "string" && is === was && before !== after;
       return {
         ...change,
@@ -92,27 +93,61 @@ export class SecretMask {
     return leavesOf(value).some((leaf) => this.#spansIn(String(leaf.value)).length > 0);
   }
 
-  #masked(value: unknown, isWhole = false): unknown {
-    if (Array.isArray(value)) return value.map((item) => this.#masked(item, isWhole));
+  /**
+   * If the sides of a change have different secret values, all of it is masked: one side may have the previous password, which
+   * no Secret contains any more.
+   */
+  #extentOf({ path, before, after }: Change): Extent {
+    if (isCredentialName(VARIABLE_PATH.exec(path)?.[1] ?? "")) return "all";
+    if (before === undefined || after === undefined) return "texts";
+    return equalJson(this.#matchesIn(before), this.#matchesIn(after)) ? "matches" : "all";
+  }
+
+  /** The secret values in a JSON value, each as often as it occurs. */
+  #matchesIn(value: unknown): readonly string[] {
+    return leavesOf(value)
+      .map((leaf) => String(leaf.value))
+      .flatMap((text) => this.#wordsIn(text).map(([at, length]) => text.slice(at, at + length)))
+      .sort();
+  }
+
+  #masked(value: unknown, extent: Extent): unknown {
+    if (Array.isArray(value)) return value.map((item) => this.#masked(item, extent));
     if (isJsonObject(value)) {
-      const isCredential = typeof value.name === "string" && CREDENTIAL_NAME.test(value.name);
+      const isCredential = typeof value.name === "string" && isCredentialName(value.name);
       return Object.fromEntries(
         Object.entries(value).map(([key, part]) => [
           key,
-          this.#masked(part, isWhole || (isCredential && key === "value")),
+          this.#masked(part, isCredential && key === "value" ? "all" : extent),
         ]),
       );
     }
     if (typeof value === "number" && this.reveals(value)) return MASK;
     if (typeof value !== "string" || value === "" || value === `${MASK} (changed)` || value === `${MASK} (generated)`)
       return value;
-    return isWhole || this.reveals(value) ? MASK : value.replace(URL_PASSWORD, MASK);
+    if (extent === "all") return MASK;
+    const matches = this.#wordsIn(value);
+    if (matches.length === 0) return value.replace(URL_PASSWORD, MASK);
+    if (extent === "texts") return MASK;
+    // A file with one secret value may have others, which are in no Secret.
+    return withoutSpans(value, [...matches, ...credentialSpansIn(value)]).replace(URL_PASSWORD, MASK);
   }
 
-  #spansIn(text: string): readonly (readonly [at: number, length: number])[] {
+  /** Extends each match to whole words, because a password may be the previous one plus a digit. */
+  #wordsIn(text: string): readonly Span[] {
+    return this.#spansIn(text).map(([at, length]) => {
+      let start = at;
+      let end = at + length;
+      while (WORD_CHARACTER.test(text.charAt(start - 1))) start -= 1;
+      while (WORD_CHARACTER.test(text.charAt(end - 1)) && WORD_CHARACTER.test(text.charAt(end))) end += 1;
+      return [start, end - start];
+    });
+  }
+
+  #spansIn(text: string): readonly Span[] {
     if (text.length < MIN_LENGTH) return [];
     const { byStart } = this.#read();
-    const spans: (readonly [number, number])[] = [];
+    const spans: Span[] = [];
     for (let at = 0; byStart.size > 0 && at + MIN_LENGTH <= text.length; at += 1)
       for (const form of byStart.get(text.slice(at, at + MIN_LENGTH)) ?? [])
         if (text.startsWith(form, at)) spans.push([at, form.length]);
@@ -131,32 +166,5 @@ function knownIn(objects: readonly KubeObject[]): Known {
     const start = form.slice(0, MIN_LENGTH);
     if (byStart.get(start)?.push(form) === undefined) byStart.set(start, [form]);
   }
-  const listed = objects.flatMap(({ type: _, ...object }) =>
-    maskedValuesOf(object as KubeObject).filter(({ length }) => length >= MIN_LENGTH || !isSecret(object)),
-  );
-  return { byStart, listed };
-}
-
-/** The texts that give away a Secret's values. Omits a value that is part of its name, such as `postgres`. */
-function secretFormsOf(secret: KubeObject): readonly string[] {
-  const entriesOf = (field: string, encoding: BufferEncoding): readonly (readonly [string, string])[] =>
-    leavesOf(fieldOf(secret, field)).map(({ keys, value }) => [
-      keys.at(-1) ?? "",
-      Buffer.from(String(value), encoding).toString(),
-    ]);
-  const identity = `${secret.metadata.namespace} ${secret.metadata.name}`;
-  return [...entriesOf("data", "base64"), ...entriesOf("stringData", "utf8")]
-    .flatMap(([key, text]) => (ADDRESS_KEY.test(key) ? [] : [text, text.trim(), ...credentialsIn(text)]))
-    .filter((text) => text.length >= MIN_LENGTH && !identity.includes(text))
-    .flatMap((text) => (text.includes("\n") ? [text, Buffer.from(text).toString("base64")] : [text, ...formsOf(text)]))
-    .filter(({ length }) => length >= MIN_LENGTH);
-}
-
-/** The credentials inside a URL or a file. A file's other lines are left out, because they also occur elsewhere. */
-function credentialsIn(text: string): readonly string[] {
-  return [
-    ...(text.match(URL_PASSWORD) ?? []),
-    ...[...text.matchAll(SETTING)].flatMap(([, name = "", value = ""]) => (CREDENTIAL_NAME.test(name) ? value : [])),
-    ...(text.includes("PRIVATE KEY-----") ? (text.match(/^[\w+/=]{16,}$/gm) ?? []) : []),
-  ];
+  return { byStart, listed: [...new Set(objects.flatMap(listedValuesOf))] };
 }

@@ -38,6 +38,11 @@ export function withoutMasks(object: KubeObject): KubeObject {
   return { ...object, metadata: kept.length === 0 ? metadata : { ...metadata, annotations: Object.fromEntries(kept) } };
 }
 
+/** Whether two versions of an object list other masked fields, and are equal otherwise. */
+export function differsOnlyInMasks(before: KubeObject, after: KubeObject): boolean {
+  return !equalJson(before, after) && equalJson(withoutMasks(before), withoutMasks(after));
+}
+
 /** The field paths that an object's `keelson.dev/masked` annotations list. */
 export function maskedPaths(annotations: unknown): readonly string[] {
   return Object.entries(isJsonObject(annotations) ? annotations : {})

@@ -65,7 +65,7 @@ export function splitRepeated(steps: readonly StepReport[]): {
 
 /** Whether a change has masked values. Such changes are not grouped, because they look equal even if the values differ. */
 function isMasked({ before, after }: FieldChange): boolean {
-  return canonicalJson([before ?? null, after ?? null]).includes('"***');
+  return canonicalJson([before ?? null, after ?? null]).includes("***");
 }
 
 /** Appends an item to the list under a key. */

@@ -1,7 +1,7 @@
 // Prepares a chart's values for display in command output and on the dashboard.
 
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
-import { CREDENTIAL_NAME, fieldOf, formatPath, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
+import { fieldOf, formatPath, isCredentialName, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
 import { confidentialValues } from "../sops/confidential-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 import { sourcedValues } from "./value-sources.ts";
@@ -47,7 +47,7 @@ export function shownValues(
     if (Array.isArray(value)) return value.map((item) => masked(item, isSensitive));
     if (isJsonObject(value)) {
       // In a `name`/`value` pair, as in a container's `env`, the name decides whether the value is sensitive.
-      const isNamed = (key: string): boolean => CREDENTIAL_NAME.test(key === "value" ? String(value.name) : key);
+      const isNamed = (key: string): boolean => isCredentialName(key === "value" ? String(value.name) : key);
       return Object.fromEntries(
         Object.entries(value).map(([key, part]) => [key, masked(part, isSensitive || isNamed(key))]),
       );
@@ -57,12 +57,7 @@ export function shownValues(
   };
   return sourcedValues(found).map(({ keys, value, source, isConfidential }) => ({
     path: formatPath(keys),
-    value: isConfidential
-      ? MASK
-      : masked(
-          value,
-          keys.some((key) => CREDENTIAL_NAME.test(key)),
-        ),
+    value: isConfidential ? MASK : masked(value, keys.some(isCredentialName)),
     source,
   }));
 }

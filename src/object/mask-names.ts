@@ -1,0 +1,46 @@
+// What the name of a variable, a setting or a Secret's key says about its value.
+
+const CREDENTIAL_NAME =
+  /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
+/** Words that only end like a credential. They must stand alone: `STANDBYPASS` may be a standby's password. */
+const ORDINARY_WORD = /(?:^| )(?:bypass|compass|surpass|overpass|underpass|trespass)$/;
+/** Names of a quantity, such as `MAX_OUTPUT_TOKENS`. */
+const QUANTITY = /(?:^| )(?:max|maximum|min|minimum|num|number|total) (?:.* )?(?:tokens|secrets|credentials)$/;
+const HOST_KEY = /(?:^| )(?:host|hostname)s?$/;
+const LOCATION_KEY = /(?:^| )(?:url|uri|registry|server|endpoint|address|addr|domain|fqdn)s?$/;
+/** Captures the scheme, host and port of an address that has no user, path or query. */
+const ORIGIN = /^([a-z][a-z0-9+]*:\/\/)?((?:[a-z0-9-]+\.)*[a-z0-9-]+)\.?(:\d{1,5})?\/?$/;
+const IP_ADDRESS = /^\d{1,3}(?:\.\d{1,3}){3}$/;
+/** A part of a host name that may be a token: it is long, and mixes letters with digits. */
+const RANDOM_LABEL = /(?<![a-z0-9])(?=[a-z]*\d)(?=\d*[a-z])[a-z0-9]{16}/;
+
+/** Whether a name says that its value is a credential. */
+export function isCredentialName(name: string): boolean {
+  return CREDENTIAL_NAME.test(name) && !onlyEndsLikeCredential(name);
+}
+
+/** Whether a name such as `MAX_TOKENS` or `cacheBypass` is known to mean something else than its last letters. */
+export function onlyEndsLikeCredential(name: string): boolean {
+  const words = wordsOf(name);
+  return ORDINARY_WORD.test(words) || QUANTITY.test(words);
+}
+
+/** Whether a value only names hosts. The key must say so too, because a token can look like a host name. */
+export function isHostSetting(key: string, value: string): boolean {
+  const words = wordsOf(key);
+  const isHost = (text: string): boolean => {
+    const [, scheme, host, port] = ORIGIN.exec(text) ?? [];
+    if (host === undefined || RANDOM_LABEL.test(host)) return false;
+    if (host.includes(".")) return IP_ADDRESS.test(host) || /\.[a-z]{2,16}$/.test(host);
+    return scheme !== undefined || port !== undefined || HOST_KEY.test(words);
+  };
+  return (HOST_KEY.test(words) || LOCATION_KEY.test(words)) && value.trim().split(/,\s*/).every(isHost);
+}
+
+/** A name in any style as lowercase words: `registryURL` is `registry url`. */
+function wordsOf(name: string): string {
+  return name
+    .replace(/(?<=[a-z0-9])(?=[A-Z])/g, " ")
+    .replace(/[^A-Za-z0-9]+/g, " ")
+    .toLowerCase();
+}

@@ -1,0 +1,91 @@
+// Which texts give away a Secret, and which texts are credentials by their form.
+
+import { fieldOf } from "./json-value.ts";
+import { isCredentialName, isHostSetting } from "./mask-names.ts";
+import { isSecret } from "./mask-secret.ts";
+import { formsOf, maskedValuesOf, type Span } from "./mask-text.ts";
+import { type Leaf, leavesOf, maskedLeaves } from "./masked-fields.ts";
+import type { KubeObject } from "./types.ts";
+
+/** Shorter values of a Secret, such as ports, often occur in unrelated text. */
+export const MIN_LENGTH = 8;
+/** Matches the password in a URL, unless it refers to a variable. */
+export const URL_PASSWORD: RegExp = /(?<=:\/\/[^/\s:@]{0,256}:)(?!\$[({])[^/\s@]+(?=@)/g;
+
+/** Matches the keys of a Secret that say where a credential is used. */
+const ADDRESS_KEY = /(?:^|[-_.])(?:user|username|name|namespace|database|dbname|region|bucket|type)$/i;
+/** Matches `name: value`, `name=value` and `"name": "value"`. */
+const SETTING = /(?<![\w.-])([\w.-]+)["']?[ \t]*[:=][ \t]*["']?([^\s"',;&{]+)/g;
+/** Matches the values of a setting that are switches, or refer to a variable. */
+const NO_CREDENTIAL = /^(?:true|false|null|\$|\$\(\w+\)|[|>][-+]?)$/;
+const PRIVATE_KEY = /(?<=PRIVATE KEY(?: BLOCK)?-----\s{0,80})[^\s-].*?(?=\s*-----END|$)/gs;
+/** Captures a URL's user, and its path and query. */
+const URL_PARTS = /^[a-z][\w+.-]*:\/\/(?:([^/@\s]*)@)?[^/?#\s]*(\S*)$/i;
+/** Matches the parts of a URL that may be tokens. Words such as `api` or `v1alpha1` also occur elsewhere. */
+const TOKEN = /^(?:(?=.*\d).{12,}|.{20,})$/;
+
+/** The texts that give away a Secret's values. Omits a value that is part of its name, such as `postgres`. */
+export function secretFormsOf(secret: KubeObject): readonly string[] {
+  const encrypted = new Set(
+    maskedLeaves(secret)
+      .flatMap(entryOf)
+      .map(({ key }) => key),
+  );
+  const isPublic = ({ key, text }: Entry): boolean =>
+    ADDRESS_KEY.test(key) || (!encrypted.has(key) && isHostSetting(key, text));
+  const identity = `${secret.metadata.namespace} ${secret.metadata.name}`;
+  return ["data", "stringData"]
+    .flatMap((field) => leavesOf(fieldOf(secret, field), [field]))
+    .flatMap(entryOf)
+    .filter((entry) => !isPublic(entry))
+    .flatMap(({ text }) => [text, text.trim(), ...credentialsIn(text)])
+    .filter((text) => text.length >= MIN_LENGTH && !identity.includes(text))
+    .flatMap((text) => (text.includes("\n") ? [text, Buffer.from(text).toString("base64")] : [text, ...formsOf(text)]))
+    .filter(({ length }) => length >= MIN_LENGTH);
+}
+
+/** The values of an object's masked fields. A Secret is often encrypted as a whole, so of its short values only credentials count. */
+export function listedValuesOf({ type: _, ...rest }: KubeObject): readonly string[] {
+  const object = rest as KubeObject;
+  const values = maskedValuesOf(object);
+  if (!isSecret(object)) return values;
+  const credentials = maskedLeaves(object)
+    .flatMap(entryOf)
+    .filter(({ key }) => isCredentialName(key));
+  return [...values.filter(({ length }) => length >= MIN_LENGTH), ...credentials.map(({ text }) => text)];
+}
+
+/** Where a file or a command line has a private key, or a setting that is named like a credential. */
+export function credentialSpansIn(text: string): readonly Span[] {
+  const keys = [...text.matchAll(PRIVATE_KEY)].map(({ 0: key, index }): Span => [index, key.length]);
+  return [...keys, ...settingSpansIn(text)];
+}
+
+interface Entry {
+  readonly key: string;
+  readonly text: string;
+}
+
+function entryOf({ keys, value }: Leaf): readonly Entry[] {
+  const [field] = keys;
+  if (field !== "data" && field !== "stringData") return [];
+  const text = field === "data" ? Buffer.from(String(value), "base64").toString() : String(value);
+  return [{ key: keys.at(-1) ?? "", text }];
+}
+
+function settingSpansIn(text: string): readonly Span[] {
+  return [...text.matchAll(SETTING)]
+    .filter(([, name = "", value = ""]) => isCredentialName(name) && !NO_CREDENTIAL.test(value))
+    .map(({ 0: setting, 2: value = "", index }): Span => [index + setting.length - value.length, value.length]);
+}
+
+/** The credentials inside a URL or a file. A file's other lines are left out, because they also occur elsewhere. */
+function credentialsIn(text: string): readonly string[] {
+  const [, user = "", rest = ""] = URL_PARTS.exec(text.trim()) ?? [];
+  return [
+    ...(text.match(URL_PASSWORD) ?? []),
+    ...`${user}/${rest}`.split(/[/?#&=:;]/).filter((part) => TOKEN.test(part)),
+    ...settingSpansIn(text).map(([at, length]) => text.slice(at, at + length)),
+    ...(text.includes("PRIVATE KEY-----") ? (text.match(/^[\w+/=]{16,}$/gm) ?? []) : []),
+  ];
+}
