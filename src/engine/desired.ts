@@ -101,6 +101,8 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly expected?: readonly ApiResource[] | undefined;
   /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
   readonly shadowed?: ReadonlyMap<string, DesiredObject> | undefined;
+  /** Returns Secrets that are not in {@link objects}, and whose values must be masked too, such as those of hooks. */
+  readonly otherSecrets?: (() => readonly ManifestObject[]) | undefined;
   readonly remarks: readonly SetRemark[];
 }
 

@@ -3,9 +3,10 @@ import { secretMaskOf } from "../manifest/index.ts";
 import type { SecretMask } from "../object/index.ts";
 import type { DesiredSet } from "./desired.ts";
 
-/** The mask for the Secrets of these sets. Any object, and its status, may repeat a value from a Secret. */
-export function secretsMaskOf(...sets: readonly Pick<DesiredSet, "objects">[]): SecretMask {
-  return secretMaskOf(sets.flatMap(({ objects }) => Array.from(objects.values(), ({ manifest }) => manifest)));
+/** The mask for the Secrets of these sets, newest first. Any object, and its status, may repeat a value from a Secret. */
+export function secretsMaskOf(...sets: readonly Pick<DesiredSet, "objects" | "otherSecrets">[]): SecretMask {
+  const manifests = sets.flatMap(({ objects }) => Array.from(objects.values(), ({ manifest }) => manifest));
+  return secretMaskOf(manifests, [], sets[0]?.otherSecrets);
 }
 
 /** Masks an error of the API server or a webhook, which may quote the rejected value. */

@@ -57,3 +57,4 @@ export * from "./revisions/index.ts";
 export * from "./status/index.ts";
 export { webhookWarningsIn } from "./status/webhook-report.ts";
 export { FenceKeeper } from "./store/fence.ts";
+export { loadSecretObjects, StateStore } from "./store/index.ts";

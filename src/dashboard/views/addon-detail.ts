@@ -88,10 +88,15 @@ function previewOf(
  * Finds the Helm hook with this object key. Hooks need their own lookup, because they are not in the list of managed
  * objects.
  */
-export function findHook(view: AddonView | undefined, key: string): ObjectRef | undefined {
+export function findHook(
+  view: AddonView | undefined,
+  key: string,
+): (ObjectRef & { readonly addon: string }) | undefined {
   const packages = view?.status().addons?.filter(({ kind }) => kind === "package") ?? [];
-  const hooks = packages.flatMap(({ name }) => view?.details(name).hooks ?? []);
-  return hooks.find(({ object }) => refKey(object) === key)?.object;
+  const hooks = packages.flatMap(({ name }) =>
+    (view?.details(name).hooks ?? []).map(({ object }) => ({ ...object, addon: name })),
+  );
+  return hooks.find((hook) => refKey(hook) === key);
 }
 
 function rankOf({ state, readiness }: ObjectRowView): number {

@@ -19,6 +19,13 @@ const MAX_EVENTS = 8;
 const LOG_LINES = 30;
 const HOOK_IS_ABSENT = "The hook is not in the cluster: it has not run, or its delete policy or TTL has removed it.";
 
+interface PodsOptions {
+  readonly signal: AbortSignal;
+  readonly isHook: boolean;
+  /** The objects with secret values in the stored versions. */
+  readonly stored: readonly KubeObject[] | undefined;
+}
+
 /**
  * Diagnoses a workload: reads its Pods, the Events of the least healthy Pod, and the last log lines of its failing
  * container. Sends a limited number of requests, each of bounded size. Parts that cannot be read are listed in `unreadable`.
@@ -28,7 +35,7 @@ const HOOK_IS_ABSENT = "The hook is not in the cluster: it has not run, or its d
 export async function readPods(
   client: KubeClient,
   ref: ObjectRef,
-  { signal, isHook }: { readonly signal: AbortSignal; readonly isHook: boolean },
+  { signal, isHook, stored }: PodsOptions,
 ): Promise<WorkloadPods> {
   const resource = workloadResource(ref);
   if (resource === undefined) throw new KeelsonError("NotFound", `${describeRef(ref)} runs no Pods`);
@@ -46,24 +53,25 @@ export async function readPods(
       unreadable.push(`${what}: ${shortText(messageOf(error))}`);
       return undefined;
     });
-  const [events, output, mask] = await Promise.all([
+  const [unmasked, output, mask] = await Promise.all([
     orNote("Events", readEvents(client, { workload, pod: worst?.pod }, signal)),
     worst === undefined ? undefined : orNote("log", readLog(client, worst, { signal, isHook })),
-    readPodMask(client, { pod: worst?.pod, workload }, signal),
+    readPodMask(client, { pod: worst?.pod, workload, stored }, signal),
   ]);
+  // Mask the messages before they are shortened, which could cut a value in two.
+  const events = unmasked?.map((event) => mask.messages(event));
+  const masked = projected.map(({ pod }) => mask.messages(pod));
   const log = output && { ...output, text: mask.text(output.text) };
   // Pass either the Events or the log to `whyUnready`. With both, it could state the same cause twice. `nextEvidence`
   // chooses the one that explains the problem.
   const next = nextEvidence({ workload, pods })?.kind;
   const more = next === "events" ? { events } : next === "log" ? { log: log?.text } : {};
-  const why = whyUnready({ workload, pods, ...more });
-  const masked = <T extends { readonly message?: string }>(view: T): T =>
-    view.message === undefined ? view : { ...view, message: mask.text(view.message) };
+  const why = whyUnready({ workload: mask.messages(workload), pods: masked, ...more });
   return {
-    pods: projected.slice(0, MAX_PODS).map(({ view }) => masked(view)),
+    pods: masked.slice(0, MAX_PODS).map((pod) => projectPod(pod).view),
     more: Math.max(0, projected.length - MAX_PODS),
-    ...(why === undefined ? {} : { why: mask.text(why) }),
-    events: (events ?? []).map(eventView).map(masked),
+    ...(why === undefined ? {} : { why }),
+    events: (events ?? []).map(eventView),
     ...(log === undefined ? {} : { log }),
     unreadable,
   };

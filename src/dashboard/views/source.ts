@@ -156,11 +156,17 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   async pods(key: string, { token, signal }: Viewer): Promise<WorkloadPods> {
     const row = this.rows().find((each) => each.key === key);
-    const ref = row ?? findHook(this.#ports.view(), key);
+    const view = this.#ports.view();
+    const ref = row ?? findHook(view, key);
     if (ref === undefined) throw noSuchObject(key);
+    const stored = view?.details(ref.addon ?? "").secretObjects();
     const client = this.#ports.clientOf(token);
     try {
-      return await readPods(client, nameOf(ref), { signal: withTimeout(signal, PODS_MS), isHook: row === undefined });
+      return await readPods(client, nameOf(ref), {
+        signal: withTimeout(signal, PODS_MS),
+        isHook: row === undefined,
+        stored,
+      });
     } finally {
       client.close();
     }

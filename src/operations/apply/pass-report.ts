@@ -86,6 +86,7 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
   const mask = secretMaskOf(
     Array.from(input.desired.objects.values(), ({ manifest }) => manifest),
     secrets,
+    input.desired.otherSecrets,
   );
   const byKey = new Map(unmasked.map((each, at) => [plan.steps[at]?.key ?? "", masked(each, mask)]));
   const refusals = new Map(

@@ -1,10 +1,5 @@
 import type { Settings } from "../../config/index.ts";
-import {
-  diffRevisions as changesBetween,
-  maskOfRevisions,
-  type Revision,
-  type RevisionChange,
-} from "../../history/index.ts";
+import { diffRevisions as changesBetween, type Revision, type RevisionChange } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { addonWithHistory } from "./addon-names.ts";
@@ -34,7 +29,7 @@ export async function readRevisionDiff(ports: HistoryPorts, between: DiffQuery):
   const { revisions } = set;
   const { from, to = revisions.newest ?? from, addon: text } = between;
   const [before, after] = [await revisions.load(from, signal), await revisions.load(to, signal)];
-  const mask = maskOfRevisions(before, after);
+  const mask = await revisions.maskOf([before, after], signal);
   if (between.isRollback === true) {
     const restored = await readRestorable(ports, set, { revision: to, addon: text });
     const { changes, ...rest } = await readPreview(ports, set, { ...restored, current: before, mask });

@@ -1,5 +1,4 @@
 import type { Settings } from "../../config/index.ts";
-import { maskOfRevisions } from "../../history/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
@@ -17,8 +16,10 @@ export function showRevision(settings: Settings, revision: number, io: Operation
  * revisions.
  */
 async function readRevision(ports: HistoryPorts, revision: number): Promise<RevisionReport> {
-  const { contents, ...summary } = await (await readHistorySet(ports)).revisions.load(revision, ports.signal);
-  const mask = maskOfRevisions({ contents });
+  const { revisions } = await readHistorySet(ports);
+  const loaded = await revisions.load(revision, ports.signal);
+  const mask = await revisions.maskOf([loaded], ports.signal);
+  const { contents, ...summary } = loaded;
   return {
     ...summary,
     contents: contents.map((object) => ({

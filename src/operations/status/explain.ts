@@ -69,7 +69,7 @@ async function explainPass(
     decision: mask.text(decision),
     diff: mask.changes(diff),
     ...(overridden && { overridden: mask.changes(overridden) }),
-    ...(live === undefined ? {} : { live: { uid, resourceVersion, readiness: `${kind}: ${message}` } }),
+    ...(live === undefined ? {} : { live: { uid, resourceVersion, readiness: `${kind}: ${mask.text(message)}` } }),
     owners,
     shared: sharedOf(owners),
   };

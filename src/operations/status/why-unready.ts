@@ -2,8 +2,9 @@ import { throwIfAborted, withTimeout } from "../../async/index.ts";
 import type { StatusReport, UnreadyReport } from "../../controllers/addon/index.ts";
 import { readUnreadyCause, workloadResource } from "../../controllers/addon/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
+import { StoredSecrets } from "./stored-secrets.ts";
 
-/** The maximum number of workloads to diagnose. Each costs at most four requests. */
+/** The maximum number of workloads to diagnose. Each costs a few requests. */
 const MAX_WORKLOADS = 10;
 const WITHIN_MS = 5_000;
 
@@ -24,8 +25,13 @@ export async function explainUnready<T extends StatusReport>(
   const workloads = suspects.filter((ref) => workloadResource(ref) !== undefined).slice(0, MAX_WORKLOADS);
   if (workloads.length === 0) return report;
   const soon = withTimeout(signal, WITHIN_MS);
+  const secrets = new StoredSecrets(client, report.set, soon);
   const found = await Promise.all(
-    workloads.map((ref) => readUnreadyCause(client, ref, { signal: soon, readsEventsAndLogs: true })),
+    workloads.map((ref) => {
+      const addon = report.addons?.find(({ hook }) => hook === ref)?.name;
+      const stored = () => secrets.of(ref, addon);
+      return readUnreadyCause(client, ref, { signal: soon, readsEventsAndLogs: true, stored });
+    }),
   );
   throwIfAborted(signal);
   const reasons = new Map(workloads.map((ref, at) => [ref, found[at]]));

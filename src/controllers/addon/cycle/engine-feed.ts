@@ -2,6 +2,7 @@ import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow, RemovalPoli
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
 import { isEmptied, mustAccept, type State } from "../decide/index.ts";
+import { secretManifests } from "../store/index.ts";
 import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf, withFiles } from "./desired.ts";
 import type { SetView } from "./view.ts";
 
@@ -80,7 +81,8 @@ export class EngineFeed {
 
   /** The engine's `gate`. */
   complete(desired: DesiredSet): DesiredSet {
-    return withFiles(desired, this.#ports.view.offered);
+    const { view } = this.#ports;
+    return { ...withFiles(desired, view.offered), otherSecrets: () => secretManifests(view) };
   }
 
   /** See `SetView.rowOf`. */

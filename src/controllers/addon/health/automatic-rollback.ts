@@ -1,8 +1,8 @@
 import { formatDuration, withTimeout } from "../../../async/index.ts";
-import { secretsMaskOf } from "../../../engine/index.ts";
-import { equalJson } from "../../../object/index.ts";
+import { equalJson, type KubeObject } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { type Entry, type Failure, isChanging, isInstalled } from "../decide/index.ts";
+import { secretObjects } from "../store/index.ts";
 import { AddonIndex, type AddonWarning, type DesiredRow, rowsOf, type Unready } from "./addon-rows.ts";
 import { CrashWatch } from "./crash-watch.ts";
 import { HealthTimer } from "./health-timer.ts";
@@ -308,10 +308,11 @@ export class AutomaticRollback {
 
   async #failIfDue(upgrade: Upgrade, term: Term): Promise<void> {
     const { addon, timer, unready, rows } = upgrade;
-    const { view, engine, facts, clock, pods, onReject, onChange } = this.#ports;
+    const { view, facts, clock, pods, onReject, onChange } = this.#ports;
     if (!this.#isExpired(upgrade) || this.#judgements.has(addon)) return;
     // One request at a time, so that one open connection is enough: the upgrade may prevent new ones.
-    const detail = timer.crash === undefined ? await podError(term, unready) : undefined;
+    const detail =
+      timer.crash === undefined ? await podError(term, unready, () => secretObjects(view, addon)) : undefined;
     const changed = await facts.withNewTemplates(addon, rows);
     await pods.read(facts.suspectsIn(addon, rows), 0);
     const nodes = timer.exceededBound(facts.limitOf(addon), clock.monotonic()) ? await countNodes(term) : 0;
@@ -321,7 +322,7 @@ export class AutomaticRollback {
     // Look again, because the state or the cluster may have changed during these requests.
     const seen = view.isDeclared && facts.isUpgraded(addon) ? this.#observe(addon, timer) : undefined;
     if (seen?.timer !== timer || !this.#isExpired(seen)) return;
-    const details = [timer.crash ?? unready?.reason, detail && secretsMaskOf(engine.desired).text(detail)];
+    const details = [timer.crash ?? unready?.reason, detail];
     const cause = details.filter(Boolean).join("; ").slice(0, MAX_CAUSE);
     const what = timer.crash === undefined ? "was not healthy after" : "crashed within";
     const waitedMs = timer.exceededBound(facts.limitOf(addon), clock.monotonic()) ?? facts.limitOf(addon);
@@ -341,8 +342,12 @@ function isProven({ active, fallback, isDifferent }: Lineage): boolean {
 }
 
 /** Reads why a workload's Pods do not start, before the rollback replaces them. Undefined if the cause cannot be read. */
-async function podError({ client, signal }: Term, unready: Unready | undefined): Promise<string | undefined> {
+async function podError(
+  { client, signal }: Term,
+  unready: Unready | undefined,
+  stored: () => readonly KubeObject[],
+): Promise<string | undefined> {
   // Skip Events and logs: the result goes into the status, whose readers may not be allowed to read container logs.
-  const options = { signal: withTimeout(signal, WITHIN_MS), readsEventsAndLogs: false };
+  const options = { signal: withTimeout(signal, WITHIN_MS), readsEventsAndLogs: false, stored: async () => stored() };
   return unready?.ref && readUnreadyCause(client, unready.ref, options);
 }

@@ -1,12 +1,12 @@
 import { linkedController, withTimeout } from "../../../async/index.ts";
-import { secretsMaskOf } from "../../../engine/index.ts";
 import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Failure, FailureStore, PodFailure } from "../../../history/index.ts";
 import { type KubeClient, Reflector, type Selection } from "../../../kube/index.ts";
-import type { KubeObject } from "../../../object/index.ts";
+import type { KubeObject, SecretMask } from "../../../object/index.ts";
 import { type PodProblem, podProblem } from "../../../readiness/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { type Entry, pinOf } from "../decide/index.ts";
+import { loadSecretObjects, secretObjects } from "../store/index.ts";
 import { type DesiredRow, rowsByAddon } from "./addon-rows.ts";
 import { readPodMask } from "./pod-secrets.ts";
 import type { HealthPorts } from "./ports.ts";
@@ -147,17 +147,20 @@ export class FailureKeeper {
     failing: readonly FailingPod[],
     term: Term,
   ): Promise<readonly PodFailure[]> {
-    const { store, engine, clock, log } = this.#ports;
-    const [signal, ofSet] = [withTimeout(term.signal, WITHIN_MS), secretsMaskOf(engine.desired)];
+    const { store, view, clock, log } = this.#ports;
+    const signal = withTimeout(term.signal, WITHIN_MS);
+    const readMask = async (each: FailingPod): Promise<SecretMask> => {
+      // The versions that can run without a rollback are in memory, so the mask does without the others if need be.
+      const loaded = await ifAllowed(loadSecretObjects(view, failure.addon, withTimeout(signal, WITHIN_MS / 3)));
+      return readPodMask(term.client, { ...each, stored: loaded ?? secretObjects(view, failure.addon) }, signal);
+    };
     const describe = async (each: FailingPod): Promise<PodFailure> => {
       const { pod, problem } = each;
-      const [ofPod, output] = await Promise.all([
-        readPodMask(term.client, each, signal),
-        outputOf(each, term.client, signal),
-      ]);
-      const mask = (text: string): string => ofSet.text(ofPod.text(text));
-      const lines = mask(output).split("\n").map(shortLine).join("\n").slice(-LIMIT.characters);
-      const message = mask([problem.reason, problem.message].filter(Boolean).join(": ")).slice(0, LIMIT.characters);
+      const [mask, output] = await Promise.all([readMask(each), outputOf(each, term.client, signal)]);
+      const lines = mask.text(output).split("\n").map(shortLine).join("\n").slice(-LIMIT.characters);
+      const message = mask
+        .text([problem.reason, problem.message].filter(Boolean).join(": "))
+        .slice(0, LIMIT.characters);
       return { pod: `${pod.metadata.namespace}/${pod.metadata.name}`, message, ...(lines !== "" && { log: lines }) };
     };
     let pods: readonly PodFailure[] = [];

@@ -13,13 +13,21 @@ const REFERENCES = [
 /** The ConfigMap that Kubernetes mounts in nearly every Pod. It has no secret, so it is not read. */
 const ROOT_CA = "kube-root-ca.crt";
 
+/** A Pod whose output is quoted. */
+interface Quoted {
+  readonly pod: KubeObject | undefined;
+  readonly workload: KubeObject;
+  /** The objects with secret values in the stored versions: see `secretObjects`. */
+  readonly stored?: readonly KubeObject[] | undefined;
+}
+
 /**
- * The mask for a Pod's output: the Secrets that it uses, and the masked fields of its workload and of the ConfigMaps that
- * it uses. Leaves out the objects that `client` cannot read.
+ * The mask for a Pod's output: `stored`, the Secrets that it uses, and the masked fields of its workload and of the ConfigMaps
+ * that it uses. Leaves out the objects that `client` cannot read.
  */
 export async function readPodMask(
   client: KubeClient,
-  { pod, workload }: { readonly pod: KubeObject | undefined; readonly workload: KubeObject },
+  { pod, workload, stored = [] }: Quoted,
   signal: AbortSignal,
 ): Promise<SecretMask> {
   const [leaves, namespace] = [leavesOf(pod?.spec), pod?.metadata.namespace ?? ""];
@@ -35,5 +43,5 @@ export async function readPodMask(
     );
   });
   const used = await Promise.all(reads);
-  return new SecretMask(() => [workload, ...used.flat()]);
+  return new SecretMask(() => [workload, ...used.flat(), ...stored]);
 }

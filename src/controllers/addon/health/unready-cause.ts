@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
-import type { KubeObject, ObjectRef } from "../../../object/index.ts";
+import { type KubeObject, type ObjectRef, SecretMask } from "../../../object/index.ts";
 import type { NextEvidence } from "../../../readiness/index.ts";
 import { nextEvidence, whyUnready } from "../../../readiness/index.ts";
 import { readPodMask } from "./pod-secrets.ts";
@@ -8,11 +8,23 @@ import { eventsAbout, podsOf, readLogEnd, workloadResource } from "./workload-po
 
 const LOG_LINES = 5;
 
+interface Output {
+  readonly events?: readonly KubeObject[];
+  readonly log?: string;
+}
+
+interface CauseOptions {
+  readonly signal: AbortSignal;
+  readonly readsEventsAndLogs: boolean;
+  /** Returns the objects with secret values in the stored versions. If it returns undefined, no Event or log is quoted. */
+  readonly stored?: () => Promise<readonly KubeObject[] | undefined>;
+}
+
 /** Why a workload's Pods do not start, as far as `client` has permission to find out. Undefined if `ref` is not a workload. */
 export async function readUnreadyCause(
   client: KubeClient,
   ref: ObjectRef,
-  { signal, readsEventsAndLogs }: { readonly signal: AbortSignal; readonly readsEventsAndLogs: boolean },
+  { signal, readsEventsAndLogs, stored: readStored = async () => [] }: CauseOptions,
 ): Promise<string | undefined> {
   const resource = workloadResource(ref);
   if (resource === undefined) return undefined;
@@ -21,12 +33,23 @@ export async function readUnreadyCause(
   const pods = await ifAllowed(podsOf(client, workload, signal));
   const next = readsEventsAndLogs ? nextEvidence({ workload, pods }) : undefined;
   const more = next === undefined ? {} : await ifAllowed(readEvidence(client, next, signal));
-  const why = whyUnready({ workload, pods, ...more, hidesOutput: !readsEventsAndLogs });
-  if (why === undefined || !readsEventsAndLogs) return why;
-  const mask = await readPodMask(client, { pod: next?.kind === "log" ? next.pod : pods?.[0], workload }, signal);
-  // Mask the log before its last line is shortened, which could cut a value in two.
-  const log = more && "log" in more ? mask.text(String(more.log)) : "";
-  return mask.text(whyUnready({ workload, pods, ...more, log }) ?? why);
+  if (whyUnready({ workload, pods, ...more }) === undefined) return undefined;
+  const stored = await readStored();
+  const pod = next?.kind === "log" ? next.pod : pods?.[0];
+  const mask = readsEventsAndLogs
+    ? await readPodMask(client, { pod, workload, stored }, signal)
+    : new SecretMask(() => [workload, ...(stored ?? [])]);
+  // After a timeout, the mask may lack a Secret.
+  const showsOutput = readsEventsAndLogs && stored !== undefined && !signal.aborted;
+  const { events = [], log = "" }: Output = (showsOutput && more) || {};
+  // Mask the evidence before it is shortened, which could cut a value in two.
+  return whyUnready({
+    workload: mask.messages(workload),
+    pods: pods?.map((each) => mask.messages(each)),
+    events: events.map((each) => mask.messages(each)),
+    log: mask.text(log),
+    hidesOutput: !showsOutput,
+  });
 }
 
 /** Resolves to undefined if the request is forbidden or fails. For requests that only add detail to an explanation. */
@@ -39,11 +62,7 @@ export async function ifAllowed<T>(answer: Promise<T>): Promise<T | undefined> {
   }
 }
 
-async function readEvidence(
-  client: KubeClient,
-  next: NextEvidence,
-  signal: AbortSignal,
-): Promise<{ readonly events: readonly KubeObject[] } | { readonly log: string }> {
+async function readEvidence(client: KubeClient, next: NextEvidence, signal: AbortSignal): Promise<Output> {
   if (next.kind === "events") return { events: await eventsAbout(client, next.about, signal) };
   return { log: await readLogEnd(client, { ...next, lines: LOG_LINES, signal }) };
 }

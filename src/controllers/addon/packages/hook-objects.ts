@@ -1,4 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
+import { maskedError } from "../../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../errors/index.ts";
 import type { HookRef, HookRun, JournalEntry } from "../../../history/index.ts";
 import { defineResource } from "../../../kube/index.ts";
@@ -11,6 +12,7 @@ import {
   hasProtection,
   type KubeObject,
   MODE_LABEL,
+  type SecretMask,
   stringifyJson,
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
@@ -38,6 +40,8 @@ export interface HookContext extends HookWriter {
   /** The release namespace. */
   readonly namespace: string;
   readonly run: HookRun;
+  /** For what the API server, a webhook or the kubelet says about a hook. */
+  readonly mask: SecretMask;
   /**
    * Whether this run of the hooks is no longer needed. If so, no further hook starts, and a hook that has started is
    * deleted unless its Pod is running.
@@ -84,9 +88,9 @@ export async function runHook(
   if (outcome.kind === "superseded") await remove(await find(hook, context), context);
   if (outcome.kind === "succeeded") note({ ...found, live }, { action: "hook", result: "succeeded" }, context);
   if (outcome.kind !== "failed") return outcome;
-  const error = { code: "Refused", message: outcome.why };
-  note({ ...found, live }, { action: "hook", result: "failed", error }, context);
-  const why = exit === undefined ? outcome.why : `${outcome.why} (${exit.message})`;
+  const message = context.mask.text(outcome.why);
+  note({ ...found, live }, { action: "hook", result: "failed", error: { code: "Refused", message } }, context);
+  const why = exit === undefined ? message : `${message} (${exit.message})`;
   if (exit?.log !== undefined) return { ...outcome, why, isKept: true };
   const logs = `kubectl logs -n ${found.target.namespace} ${hook.kind.toLowerCase()}/${hook.name}`;
   return { ...outcome, why: keepsPod(hook) ? `${why}; see ${logs}` : why };
@@ -254,8 +258,10 @@ async function create(hook: ManifestObject, found: Found, context: HookContext):
     const live = await apply().catch(applyInNamespace);
     note({ ...found, live }, { action: "hook", result: found.live === undefined ? "created" : "configured" }, context);
     return live;
-  } catch (error) {
-    if (isKeelsonError(error) && error.httpStatus !== undefined)
+  } catch (thrown) {
+    if (!isKeelsonError(thrown)) throw thrown;
+    const error = maskedError(thrown, context.mask);
+    if (error.httpStatus !== undefined)
       note(found, { action: "hook", result: "failed", error: { code: error.code, message: error.message } }, context);
     throw error;
   }

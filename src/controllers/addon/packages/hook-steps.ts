@@ -4,7 +4,7 @@ import type { ObjectRow } from "../../../engine/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
-import { refKey } from "../../../object/index.ts";
+import { refKey, SecretMask } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import {
   type Addon,
@@ -17,6 +17,7 @@ import {
   renderOf,
   wantedOf,
 } from "../decide/index.ts";
+import { secretObjects } from "../store/index.ts";
 import { eventOf } from "../store/rendered.ts";
 import { takeRelease } from "./helm-release.ts";
 import { deleteHooks, type HookContext, releaseHooks, runHook, type WatchExits } from "./hook-objects.ts";
@@ -174,6 +175,7 @@ async function sequenceOf(step: StepContext, attempt: Attempt): Promise<Sequence
     ...{ client, signal, clock: ports.clock, note: ports.note, run, namespace: render.namespace },
     cause: `${run.event} hook of package ${name}`,
     isSuperseded: () => isSuperseded(step, attempt),
+    mask: new SecretMask(() => secretObjects(ports.view, name)),
   };
   const objects = inSettings(render.objects, stored, addon.settings);
   // An adopted render has no install or upgrade hook to run.

@@ -2,7 +2,7 @@
 
 import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
 import {
   type FieldSet,
   fieldDiff,
@@ -11,6 +11,7 @@ import {
   LAST_APPLIED_ANNOTATION,
   type ManagedFieldsEntry,
   MODE_LABEL,
+  type SecretMask,
   subtree,
   unionFields,
   unionOf,
@@ -77,8 +78,9 @@ export function dryRun(
   context: DryRunContext,
 ): Promise<readonly DryRun[]> {
   const applied = new Map(context.overridden(objects).map((each) => [identityOf(each), each]));
+  const mask = secretMaskOf([...objects, ...applied.values()]);
   return mapInParallel(objects, async (object) => {
-    const options = { manifest: applied.get(identityOf(object)), writers };
+    const options = { manifest: applied.get(identityOf(object)), writers, mask };
     const first = await dryRunOf(await locate(object, context), options, context);
     if (first.changes.length === 0 || first.live === undefined) return first;
     // Repeat the dry run if the object has changed: a controller may have written it between the read and the dry run.
@@ -100,10 +102,17 @@ export function withSucceededJobs(runs: readonly DryRun[]): readonly DryRun[] {
   });
 }
 
-/** Dry-runs one object. `manifest` is the object with its overrides applied, or undefined if an override disables it. */
+interface DryRunOptions {
+  /** The object with its overrides applied, or undefined if an override disables it. */
+  readonly manifest: ManifestObject | undefined;
+  readonly writers: readonly string[];
+  readonly mask: SecretMask;
+}
+
+/** Dry-runs one object. */
 async function dryRunOf(
   located: Located,
-  { manifest, writers }: { readonly manifest: ManifestObject | undefined; readonly writers: readonly string[] },
+  { manifest, writers, mask }: DryRunOptions,
   { client, signal }: Term,
 ): Promise<DryRun> {
   const { object, resource, live } = located;
@@ -140,7 +149,7 @@ async function dryRunOf(
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     // For a Secret, report only the error code, because the API server's message may quote a value.
-    const why = kind === "Secret" ? error.code : error.message.slice(0, MAX_REJECTION);
+    const why = kind === "Secret" ? error.code : mask.text(error.message).slice(0, MAX_REJECTION);
     return { ...changing([`rejected (${why})`]), ...(error.disposition === "transient" && { failure: error }) };
   }
 }

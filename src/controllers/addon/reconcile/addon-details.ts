@@ -5,6 +5,7 @@ import { type Addon, type HookPhase, renderOf } from "../decide/index.ts";
 import { hooksOf } from "../packages/hooks.ts";
 import { cachedRender, lastRender } from "../packages/stored-render.ts";
 import type { AddonDetails, HookReport } from "../status/addon-details.ts";
+import { secretObjects } from "../store/index.ts";
 import { eventOf } from "../store/rendered.ts";
 import { pendingChanges, valuesOfAddon } from "./addon-preview.ts";
 import type { SetParts } from "./parts.ts";
@@ -28,6 +29,7 @@ export function addonDetails(parts: SetParts, addon: string): AddonDetails {
     overrides: pipeline.overridesOf(addon),
     values: () => valuesOfAddon(parts, addon),
     pending: () => pendingChanges(parts, addon),
+    secretObjects: () => secretObjects(cycle, addon),
     dependencies: cycle.source?.rules.dependencies ?? [],
   };
 }

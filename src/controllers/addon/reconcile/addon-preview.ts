@@ -8,6 +8,7 @@ import { activeOf, named, renderOf, wantedOf } from "../decide/index.ts";
 import { cachedRender } from "../packages/stored-render.ts";
 import type { PendingChange } from "../status/addon-details.ts";
 import { differences, placedMembers } from "../status/waiting.ts";
+import { secretManifests } from "../store/index.ts";
 import type { SetParts } from "./parts.ts";
 
 /**
@@ -47,6 +48,7 @@ export function pendingChanges({ cycle, engine }: SetParts, addon: string): read
   const placed = placedMembers(cycle, addon);
   const mask = secretMaskOf([
     ...[...wanted.values()].flatMap((member) => cycle.manifestOf(member) ?? []),
+    ...secretManifests(cycle),
     ...Array.from(engine.desired.objects.values(), (each) => each.manifest),
   ]);
   return differences(placed, wanted).map(({ action, key, member }) => {

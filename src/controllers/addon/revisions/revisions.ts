@@ -1,7 +1,13 @@
 import { KeelsonError } from "../../../errors/index.ts";
-import { layoutDigest, type Revision, type RevisionNote, type RevisionSummary } from "../../../history/index.ts";
+import {
+  layoutDigest,
+  maskOfRevisions,
+  type Revision,
+  type RevisionNote,
+  type RevisionSummary,
+} from "../../../history/index.ts";
 import { ownedBy } from "../../../manifest/index.ts";
-import { digestOfJson, parseRefKey } from "../../../object/index.ts";
+import { digestOfJson, parseRefKey, type SecretMask } from "../../../object/index.ts";
 import { type Entry, entryAt, type Member, NO_OVERRIDES, renderOf, type State } from "../decide/index.ts";
 import type { Bodies } from "../store/index.ts";
 import { listed } from "./causes.ts";
@@ -13,7 +19,7 @@ export interface RevisionMember extends Member {
   readonly addon: string;
 }
 
-/** Shows a state as revisions of the set. Only {@link load} makes requests. */
+/** Shows a state as revisions of the set. Only {@link load} and {@link maskOf} make requests. */
 export class Revisions {
   readonly #state: State;
   readonly #bodies: Pick<Bodies, "load" | "get">;
@@ -113,6 +119,17 @@ export class Revisions {
         : { key, ref: parseRefKey(key), mode: modeOf(member), manifest: ownedBy(manifest, member.addon) };
     });
     return { ...summary, contents };
+  }
+
+  /** The mask for the Secrets in these revisions, and among the hooks of their charts. */
+  async maskOf(revisions: readonly Revision[], signal: AbortSignal): Promise<SecretMask> {
+    const hooks = [...this.#state.addons].flatMap(([name, addon]) =>
+      revisions.flatMap(
+        ({ revision }) => renderOf(addon, this.entryOf(name, revision)?.version.render)?.hookManifests ?? [],
+      ),
+    );
+    const contents = (await this.#bodies.load(hooks, signal)).map((manifest) => ({ manifest }));
+    return maskOfRevisions(...revisions, { contents });
   }
 
   #namesOf(addon: string | undefined): readonly string[] {

@@ -1,6 +1,6 @@
 import type { HookEvent } from "../../../history/index.ts";
 import type { Origin } from "../../../manifest/index.ts";
-import type { FieldChange, JsonObject, ObjectRef } from "../../../object/index.ts";
+import type { FieldChange, JsonObject, KubeObject, ObjectRef } from "../../../object/index.ts";
 import type { Descriptor, ShownValue } from "../../../source/index.ts";
 import type { Dependency } from "../desired/rules.ts";
 
@@ -17,6 +17,8 @@ export interface AddonDetails {
    */
   readonly values: () => readonly ShownValue[] | undefined;
   readonly pending: () => readonly PendingChange[];
+  /** The objects whose secret values the add-on's Pods may print. They are not masked: never show them. */
+  readonly secretObjects: () => readonly KubeObject[];
   /** The dependencies of all add-ons, not only of this one. */
   readonly dependencies: readonly Dependency[];
 }
