@@ -75,3 +75,59 @@ describe("the search for secret values", () => {
     expect(isSecret(value, path.split("."))).toBe(false);
   });
 });
+
+describe("the name of a Secret", () => {
+  const values = {
+    ingress: { tlsSecret: "app.example.test", hosts: ["app.example.test"] },
+    backup: { secret: "backup-login", bucket: "backup-login-bucket" },
+  };
+  const manifest = `
+kind: Deployment
+spec:
+  volumes: [{secret: {secretName: backup-login}}, {secret: {secretName: smtp-login}}, {secret: {secretName: grafana}}]
+  env: [{valueFrom: {secretKeyRef: {name: backup-login, key: dbUri}}}, {name: A, value: passed-through}]
+  clientSecret: passed-through
+---
+kind: Secret
+stringData: {config: "file: /etc/secrets/smtp-login/password", v: grafana}
+`;
+  const isSecret = secretTest({ manifests: [manifest], values, known: ["private.example"] });
+
+  it.each<[string, unknown]>([
+    ["ingress.hosts", values.ingress.hosts],
+    ["ingress.hosts", [{ name: "app.example.test", tlsSecret: "app.example.test" }]],
+    ["backup.secret", "backup-login"],
+    ["backup.bucket", "backup-login-bucket"],
+    ["alertmanager.secrets", ["smtp-login"]],
+    ["backupTargetCredentialSecret", "mine"],
+    ["auth.usersExistingSecret", "mine"],
+    ["db.secret", { name: "mine", passwordKey: "db-password" }],
+    ["redis.password.secret_name", "mine"],
+    ["uri.secretKey", "dbUri"],
+    ["envFromSecret.DB_PASSWORD", "backup-login/dbUri"],
+    ["externalSecrets.admin.remoteKey", "DB_ADMIN_PASS"],
+    ["args", ["--tls-secret=mine", "--max-tokens=4096"]],
+    ["database.password", "$__file{/etc/secrets/password}"],
+    ["env", { MAX_TOKENS: 4096, CACHE_BYPASS: "always" }],
+  ])("is not secret in %s: %j", (path, value) => {
+    expect(isSecret(value, path.split("."))).toBe(false);
+  });
+
+  it.each<[string, unknown]>([
+    ["clientSecret", "passed-through"],
+    ["webhook.secret", "looks-like-a-name"],
+    ["cookie.secrets", ["looks-like-a-name"]],
+    ["secretKey", "dbUrl"],
+    ["replicaSecret", "looks-like-a-name"],
+    ["secrets.pushover.userKey", "looks-like-a-name"],
+    ["tlsSecret", "Not a name!"],
+    ["tlsSecret", "tls.private.example"],
+    ["password", "backup-login"],
+    ["admin.secret", "grafana"],
+    ["db.secret", { name: "mine", password: "x" }],
+    ["args", ["--tls-secret=mine,password=x"]],
+    ["password", "$ecret"],
+  ])("is not what %s: %j has", (path, value) => {
+    expect(isSecret(value, path.split("."))).toBe(true);
+  });
+});

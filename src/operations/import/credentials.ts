@@ -1,7 +1,8 @@
 // Recognises the secret values of a release. The search is not complete: a secret under an ordinary key, which the chart
 // puts into no Secret, looks like any other value. Does no I/O.
 
-import { fieldOf, formsOf, isJsonObject, leavesOf } from "../../object/index.ts";
+import { fieldOf, formsOf, isJsonObject, leavesOf, onlyEndsLikeCredential } from "../../object/index.ts";
+import { isNamingKey, SecretNames } from "./secret-names.ts";
 import { parseDocuments } from "./values-text.ts";
 
 const KEY_USES =
@@ -9,13 +10,13 @@ const KEY_USES =
 const WORDS = "pass(?:word|phrase|wd)?|pwd|secret|token|credential|creds|connection[-_.]?string|authorization|dsn|salt";
 const CREDENTIAL = `(?:${WORDS}|(?:${KEY_USES})[-_.]?key)s?(?:[-_.]?(?:hash|base|base64|b64|value|data))?`;
 const CREDENTIAL_KEY = new RegExp(`${CREDENTIAL}$`, "i");
-/** Keys whose value is the name of a Secret, or of a key in it. */
-const NAMING_KEY = /^existing|(?:pull|from)secrets?$|secretname$/i;
 /** A credential in a command line, a configuration file or a URL's query. Variables and templates are no credentials. */
 const ASSIGNMENT = new RegExp(
-  String.raw`${CREDENTIAL}["']?[ \t]*[:=][ \t]*["']?(?!(?:true|false|null)\b)[^\s"'$<{/]`,
-  "i",
+  String.raw`(?<![\w.-])([\w.-]*${CREDENTIAL})["']?[ \t]*[:=][ \t]*["']?(?!(?:true|false|null)\b)(?=([^\s"'$<{/][^\s"']*))`,
+  "gi",
 );
+/** A value that only says which variable or file has the credential. */
+const VARIABLE = /^(?:\$\{[A-Za-z_]\w*\}|\$\([A-Za-z_]\w*\)|\$__(?:env|file)\{[\w./-]+\}|os\.environ\/\w+)$/;
 const CREDENTIAL_TEXT =
   /:\/\/[^/\s]*:[^/\s]*@|https?:\/\/[^/\s]+@|PRIVATE KEY(?: BLOCK)?-----|AGE-SECRET-KEY-|hooks\.slack\.com\/|\/api\/webhooks\//;
 const BASE64 = /[A-Za-z0-9+/]{8,}={0,2}/g;
@@ -39,9 +40,13 @@ export interface Evidence {
 
 /** Builds the test for the values of one release. */
 export function secretTest({ manifests, values, known }: Evidence): SecretTest {
-  const secrets = manifests.flatMap(parseDocuments).flatMap(secretsIn);
+  const objects = manifests.flatMap(parseDocuments).flatMap(itemsOf);
+  const names = new SecretNames(objects);
+  const secrets = objects.filter((object) => fieldOf(object, "kind") === "Secret");
   const inSecrets = secrets.flatMap(textsOfSecret).flatMap(withDecoded).map(squeezed);
-  const credentials = scalarsOf(values, []).filter((each) => isCredential(each) && each.text.length >= MIN_SPREADING);
+  const credentials = scalarsOf(values, []).filter(
+    (each) => isCredential(each, names) && each.text.length >= MIN_SPREADING,
+  );
   const spreading = [...known, ...credentials.map(({ text }) => text)].map(squeezed).filter((text) => text !== "");
   const isInSecret = ({ text, isNumber }: Scalar): boolean => {
     if (isNumber && text.length < MIN_PART) return inSecrets.includes(text);
@@ -51,9 +56,12 @@ export function secretTest({ manifests, values, known }: Evidence): SecretTest {
     const parts = [...forms, ...(longest.length >= 2 * MIN_SPREADING ? [longest] : [])].map(squeezed);
     return inSecrets.some((whole) => parts.some((part) => contains(whole, part)));
   };
+  // A configuration file in a Secret may have the path at which another Secret is mounted.
+  const isMountedName = ({ keys, text }: Scalar): boolean =>
+    /secret/i.test(keys.join()) && names.isUsed(keys, text) && !inSecrets.includes(text);
   const isSecret = (scalar: Scalar): boolean =>
-    isCredential(scalar) ||
-    isInSecret(scalar) ||
+    isCredential(scalar, names) ||
+    (isInSecret(scalar) && !isMountedName(scalar)) ||
     withDecoded(scalar.text).some((whole) => spreading.some((part) => contains(squeezed(whole), part)));
   return (value, keys) => hasCredentialText(keys.join(" ")) || scalarsOf(value, keys).some(isSecret);
 }
@@ -90,16 +98,19 @@ function scalarsOf(value: unknown, keys: readonly string[]): readonly Scalar[] {
   return [{ keys, text: String(value), isNumber: typeof value !== "string" }];
 }
 
-function isCredential({ keys, text }: Scalar): boolean {
-  const isNaming = NAMING_KEY.test(keys.at(-1) ?? "") || keys.some((key) => /(?:secret|key)ref$/i.test(key));
-  const isUnderKey = !isNaming && keys.some((key) => CREDENTIAL_KEY.test(key) && !NAMING_KEY.test(key));
-  return isUnderKey || ASSIGNMENT.test(text) || withDecoded(text).some(hasCredentialText);
+function isCredential({ keys, text }: Scalar, names: SecretNames): boolean {
+  const isCredentialKey = (key: string): boolean =>
+    CREDENTIAL_KEY.test(key) && !isNamingKey(key) && !onlyEndsLikeCredential(key);
+  const isUnderKey = keys.some(isCredentialKey) && !names.has(keys, text) && !VARIABLE.test(text);
+  const isAssigned = [...text.matchAll(ASSIGNMENT)].some(
+    ([, key = "", value = ""]) => !onlyEndsLikeCredential(key) && !names.has([key], value) && !VARIABLE.test(value),
+  );
+  return isUnderKey || isAssigned || withDecoded(text).some(hasCredentialText);
 }
 
-function secretsIn(object: unknown): readonly unknown[] {
+function itemsOf(object: unknown): readonly unknown[] {
   const items = fieldOf(object, "items");
-  if (Array.isArray(items)) return items.flatMap(secretsIn);
-  return fieldOf(object, "kind") === "Secret" ? [object] : [];
+  return Array.isArray(items) ? items.flatMap(itemsOf) : [object];
 }
 
 function textsOfSecret(secret: unknown): readonly string[] {
