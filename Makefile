@@ -177,6 +177,18 @@ test-node: control-plane-where-possible node-where-possible test-programs ## Kee
 test-nodes: control-plane-where-possible node-where-possible ## failover between three control-plane nodes, four minutes
 	npm run test:nodes
 
+# Without Go, micromamba or a network namespace (exit code 3) the suite is skipped, and fails where CI is true.
+.PHONY: test-peers
+test-peers: build-program control-plane-where-possible test-programs ## the hand-over from the real Flux and Argo CD; builds Flux once, in 15 minutes
+	@mkdir -p $(RESULTS)
+	@tools/debian-packages "network namespaces" ip=iproute2 || [ $$? -eq 3 ]
+	@code=0; { tools/peers/isolated true && tools/peers/programs argo && tools/peers/programs flux; } >/dev/null || code=$$?; \
+	case $$code in \
+	  0) KEELSON_NIGHTLY=1 tools/peers/isolated node tools/run-suite.mjs --project peers $(call REPORTERS,peers) ;; \
+	  3) echo "skipped: test-peers"; [ "$$CI" != true ] ;; \
+	  *) exit $$code ;; \
+	esac
+
 test-browser: build-program control-plane-where-possible chromium-where-possible ## the dashboard in Chromium, on a real control plane
 	@mkdir -p $(RESULTS)
 	KEELSON_NIGHTLY=1 npm run test:browser -- $(call REPORTERS,browser)

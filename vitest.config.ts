@@ -62,7 +62,8 @@ const config: ViteUserConfig = defineConfig({
       project("simulation", ["test/simulation/**/*.test.ts"], { execArgv: ["--max-semi-space-size=64"] }),
       project("e2e", ["test/e2e/**/*.test.ts"], { ...withProcesses, testTimeout: 180_000, exclude: EMBEDDED }),
       project("browser", ["test/browser/**/*.test.ts"], { ...withProcesses, testTimeout: 120_000 }),
-      // `make test-all` leaves these three out.
+      // `make test-all` leaves these four out.
+      project("peers", ["test/peers/**/*.test.ts"], { hookTimeout: 300_000, testTimeout: 600_000 }),
       project("soak", ["test/soak/**/*.test.ts"], { hookTimeout: 120_000 }),
       project("node", ["test/node/*.test.ts"], { ...withProcesses, testTimeout: 300_000 }),
       project("nodes", ["test/node/many/*.test.ts"], { ...withProcesses, testTimeout: 300_000 }),
