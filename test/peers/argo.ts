@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { readlinkSync } from "node:fs";
+import { readlinkSync, symlinkSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { type ApiObject, eventually, FixtureError, findFreePorts } from "../control-plane/index.ts";
 import type { Surroundings } from "./flux.ts";
@@ -158,15 +158,16 @@ export class Argo {
     ]);
   }
 
-  /** One program contains all of Argo CD's servers. */
+  /** One program contains all of Argo CD's servers. Its name selects one, and is also that one's default field manager. */
   async #start(server: string, port: number, flags: readonly string[]): Promise<void> {
     const { plane, processes, programs } = this.#on;
     const folder = processes.folder("argo");
+    const link = join(processes.folder("bin"), `argocd-${server}`);
+    symlinkSync(join(programs, "bin/argocd"), link);
     const environment = {
       // Argo CD renders with the Helm 3 in that folder.
       PATH: `${join(programs, "bin")}${delimiter}${process.env.PATH}`,
       KUBECONFIG: plane.kubeconfigPath,
-      ARGOCD_BINARY_NAME: `argocd-${server}`,
       ARGOCD_FAKE_IN_CLUSTER: "true",
       ARGOCD_GPG_ENABLED: "false",
       ARGOCD_TLS_DATA_PATH: folder,
@@ -174,6 +175,6 @@ export class Argo {
       ARGOCD_PLUGINSOCKFILEPATH: processes.folder("plugins"),
       ARGOCD_ASK_PASS_SOCK: join(folder, "ask.sock"),
     };
-    await processes.start(server, { command: [join(programs, "bin/argocd"), ...flags], port, environment });
+    await processes.start(server, { command: [link, ...flags], port, environment });
   }
 }

@@ -24,7 +24,7 @@ spec:
 }
 
 /** The files of a plain directory. Without `extra`, the key `extra` of the ConfigMap and the variable EXTRA are missing. */
-export function manifests({ extra = true } = {}): Readonly<Record<string, string>> {
+export function manifests({ extra = true }: { readonly extra?: boolean } = {}): Readonly<Record<string, string>> {
   return {
     "web.yaml": deployment({ env: `{name: A, value: a}${extra ? ", {name: EXTRA, value: x}" : ""}` }),
     "settings.yaml": `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {a: a${extra ? ", extra: x" : ""}}\n`,
