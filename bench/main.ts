@@ -111,7 +111,7 @@ async function run(settings: Settings): Promise<void> {
       updatePage(
         pageFolder,
         parts,
-        sections.map(({ tables: _, notes: __, ...section }) => ({ ...section, ...run })),
+        sections.map(({ targets: _, tables: __, notes: ___, ...section }) => ({ ...section, ...run })),
       );
   }
 }

@@ -2,7 +2,6 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { tableBesidePeers, tableOfLosses } from "./beside-peers.ts";
-import { withoutTargets } from "./ratios.ts";
 import { PAGE_PARTS, type PartName, paragraphs, renderTable, type Section } from "./results.ts";
 
 /** The circumstances of a measurement. */
@@ -13,7 +12,7 @@ export interface Run {
   readonly isBusy: boolean;
 }
 
-export type PageSection = Omit<Section, "tables" | "notes"> & Run;
+export type PageSection = Omit<Section, "targets" | "tables" | "notes"> & Run;
 
 const METHOD = `etcd, kube-apiserver 1.37, kube-controller-manager and the measured program share these cores. Requests are counted in
 the API server's audit log, without those for Keelson's own Lease, ConfigMaps, revisions and Events. The default workload is 500 small objects:
@@ -73,7 +72,7 @@ function renderTopic(sections: readonly PageSection[]): readonly string[] {
   const figures = sections.flatMap((section) => section.figures).filter(({ isMinor }) => !isMinor);
   return [
     sections.map(({ method }) => method).join("\n"),
-    ...sections.flatMap(({ comparison }) => (comparison === undefined ? [] : renderTable(withoutTargets(comparison)))),
+    ...sections.flatMap(({ comparison }) => (comparison === undefined ? [] : renderTable(comparison))),
     figures.length === 0 ? "" : renderTable(tableBesidePeers(figures)),
   ];
 }

@@ -12,7 +12,7 @@ const NOISE = "within the noise";
 /** One metric, measured for Keelson and for a reference tool. */
 export interface Ratio {
   readonly name: string;
-  readonly unit: "s" | "ms" | "MB" | "requests";
+  readonly unit: "s" | "ms" | "MB" | "kB" | "requests" | "writes";
   readonly own: readonly number[];
   /** The name of the reference tool. Must not contain digits. */
   readonly peer: string;
@@ -21,45 +21,52 @@ export interface Ratio {
   readonly limit: number;
 }
 
-/** Converts `ratios` into results with targets, and into a comparison table. */
-export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison"> {
+/** Converts `ratios` into results with targets, a table of those targets for the terminal, and the table for RESULTS.md. */
+export function reportRatios(ratios: readonly Ratio[]): Pick<Section, "figures" | "comparison" | "targets"> {
   return {
     figures: ratios.map(figureOf),
-    comparison: {
+    comparison: besideEachPeer(ratios),
+    targets: {
       columns: COLUMNS,
       rows: ratios.map((each) => [
-        each.unit === "requests" ? each.name : `${each.name}, ${each.unit}`,
+        labelOf(each),
         spread(each.own, digitsOf(each)),
         each.peer,
         spread(each.other, digitsOf(each)),
-        `${ratioOf(each).toFixed(2)}${isNoise(each) ? `, ${NOISE}` : ""}`,
+        `${ratioOf(each).toFixed(2)}${noiseOf(each)}`,
         `${targetOf(each)}: ${verdictOf(each)}`,
       ]),
     },
   };
 }
 
-/**
- * Converts a table of {@link reportRatios} for RESULTS.md: one row per measurement and one column per tool, without targets
- * and earlier releases. Any other table is returned unchanged.
- */
-export function withoutTargets(table: Omit<Table, "title">): Omit<Table, "title"> {
-  if (table.columns.join() !== COLUMNS.join()) return table;
-  const cells = table.rows.map(([name = "", own = "", peer = "", other = "", ratio = ""]) => ({
-    name,
-    own,
-    peer,
-    other: ratio.endsWith(NOISE) ? `${other}, ${NOISE}` : other,
-  }));
-  const peers = [...new Set(cells.map(({ peer }) => peer))].filter((peer) => peer !== EARLIER_RELEASE);
+/** One row per measurement and one column per tool, without targets and earlier releases. */
+function besideEachPeer(ratios: readonly Ratio[]): Omit<Table, "title"> {
+  const peers = [...new Set(ratios.map(({ peer }) => peer))].filter((peer) => peer !== EARLIER_RELEASE);
+  const cellOf = (label: string, peer: string): string => {
+    const ratio = ratios.find((each) => labelOf(each) === label && each.peer === peer);
+    return ratio === undefined ? "–" : `${spread(ratio.other, digitsOf(ratio))}${noiseOf(ratio)}`;
+  };
   return {
     columns: ["measurement", "Keelson", ...peers],
-    rows: [...new Map(cells.map(({ name, own }) => [name, own]))].map(([name, own]) => [
-      name,
-      own,
-      ...peers.map((peer) => cells.find((cell) => cell.name === name && cell.peer === peer)?.other ?? "–"),
+    rows: [...new Map(ratios.map((each) => [labelOf(each), each]))].map(([label, ratio]) => [
+      label,
+      spread(ratio.own, digitsOf(ratio)),
+      ...peers.map((peer) => cellOf(label, peer)),
     ]),
   };
+}
+
+function labelOf({ name, unit }: Ratio): string {
+  return isCount(unit) ? name : `${name}, ${unit}`;
+}
+
+function isCount(unit: Ratio["unit"]): boolean {
+  return unit === "requests" || unit === "writes";
+}
+
+function noiseOf(ratio: Ratio): string {
+  return isNoise(ratio) ? `, ${NOISE}` : "";
 }
 
 function figureOf(ratio: Ratio): Figure {
@@ -101,6 +108,6 @@ function targetOf({ limit }: Ratio): string {
 }
 
 function digitsOf({ unit, own }: Ratio): number {
-  if (unit === "requests") return 0;
+  if (isCount(unit) || unit === "kB") return 0;
   return median(own) < 10 ? 2 : 1;
 }

@@ -65,6 +65,8 @@ export interface Section {
   readonly method: string;
   /** A table that compares Keelson with other tools. */
   readonly comparison?: Omit<Table, "title">;
+  /** The same comparison with its ratios and targets. The terminal shows it instead. */
+  readonly targets?: Omit<Table, "title">;
   readonly figures: readonly Figure[];
   /** Details, for the terminal only. */
   readonly tables: readonly Table[];
@@ -83,11 +85,12 @@ export function atMost(
 }
 
 /** Renders all results of one benchmark as Markdown for the terminal. */
-export function renderSection({ title, method, comparison, figures, tables, notes }: Section): string {
+export function renderSection(section: Section): string {
+  const { title, method, comparison, targets = comparison, figures, tables, notes } = section;
   return paragraphs([
     `## ${title}`,
     method,
-    comparison === undefined ? "" : renderTable(comparison),
+    targets === undefined ? "" : renderTable(targets),
     renderFigures(figures),
     ...tables.flatMap((table) => [`### ${table.title}`, renderTable(table)]),
     notes.map((note) => `- ${note}`).join("\n"),
