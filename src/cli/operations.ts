@@ -8,6 +8,7 @@ export {
   apply,
   applyPlan,
   audit,
+  checkAdded,
   configMaps,
   confirmPrune,
   delivery,

@@ -46,6 +46,7 @@ export { findPreviousRevision, previousRevision, requestRollback, rollback } fro
 export { showRevision } from "./history/show.ts";
 export { type ImportedRelease, type ImportReport, importReleases } from "./import/import.ts";
 export { importSecrets } from "./import/secrets.ts";
+export { checkAdded } from "./offline/check-added.ts";
 export { type ConfigMapNames, configMaps } from "./offline/config-maps.ts";
 export { images } from "./offline/images.ts";
 export { lint } from "./offline/lint.ts";

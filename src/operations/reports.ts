@@ -120,10 +120,27 @@ export interface PlanReport {
   readonly paused?: readonly PausedReport[];
   /**
    * Warnings about upgrades that automatic rollback would not protect, and about stuck StatefulSet Pods. Also warns of
-   * charts that may render more objects once this plan has added an API. Absent if there are no warnings.
+   * charts that may render more objects once this plan has added an API, and of values without effect.
+   * Absent if there are no warnings.
    * A `critical` one is about the deletion of the nodes' network, and is printed first.
    */
-  readonly warnings?: readonly { readonly addon: string; readonly message: string; readonly critical?: boolean }[];
+  readonly warnings?: readonly (Pick<ValueWarning, "addon" | "message"> &
+    Partial<ValueWarning> & { readonly critical?: boolean })[];
+}
+
+/** A warning about chart values that have no effect. It changes no exit code. */
+export interface ValueWarning {
+  readonly addon: string;
+  /** Includes the place and the environments. Never contains a value. */
+  readonly message: string;
+  /** The file that sets the values, or their `valuesFrom` object, such as `Secret db`. */
+  readonly file: string;
+  /** The line of the first value; 0 if there is none. */
+  readonly line: number;
+  /** The paths of the values. Empty if the warning says that the check was cut short. */
+  readonly keys: readonly string[];
+  /** The environments that the warning is about; absent if it is about all that have the package. */
+  readonly environments?: readonly string[];
 }
 
 /** One field manager of a live object, and its fields. */
@@ -267,6 +284,8 @@ export interface LintReport {
    * them.
    */
   readonly problems: readonly (ProblemReport & { readonly environments?: readonly string[] })[];
+  /** The chart values that have no effect; absent if there are none. */
+  readonly warnings?: readonly ValueWarning[];
   /** The environments that were checked, in the format of `--environment`; absent if there are none. */
   readonly environments?: readonly string[];
   /** The files in the directory that are not manifests, with the reason; absent if there are none. */

@@ -10,7 +10,7 @@ const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 /** Matches a `lookup` call that may return a CRD or an APIService. */
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 /** The template functions whose result is random, by the start of their names. */
-const GENERATORS: readonly string[] = [
+export const GENERATORS: readonly string[] = [
   ...["randAlpha", "randAscii", "randBytes", "randInt", "randNumeric", "shuffle", "uuidv4"],
   ...["genCA", "genPrivateKey", "genSelfSignedCert", "genSignedCert", "bcrypt", "htpasswd", "encryptAES"],
 ];

@@ -16,6 +16,8 @@ export { type ChartRepository, downloadIndex, type IndexEntry, pullFromIndex } f
 export { differences, withAdditions, withGenerated } from "./compare.ts";
 export type { ChartContext } from "./helm.ts";
 export { type WholeNumber, wholeNumbersIn } from "./integers.ts";
+export { type CheckContext, checkValues, type LapsedValue, type ValuesCheck } from "./lapsed/lapsed-values.ts";
+export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";

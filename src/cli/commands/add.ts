@@ -11,7 +11,7 @@ export const addCommand: Command = {
   group: "keep",
   summary: "create or upgrade a package from release manifests or a chart",
   description:
-    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. With --environment the version and values go into that environment's override, and a new package is disabled in the other environments. It deletes no file that an environment names, and warns if the chart does not render. Needs no cluster.",
+    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. With --environment the version and values go into that environment's override, and a new package is disabled in the other environments. It deletes no file that an environment names, and warns if the chart does not render or a value has no effect. Needs no cluster.",
   operands: [
     { name: "ADDON", help: "name of the package", required: true },
     {
@@ -93,9 +93,15 @@ export const addCommand: Command = {
       mode: options.get("mode"),
       replace: options.has("replace"),
     };
-    const report = await operations.add(settings, asked, io);
+    const added = await operations.add(settings, asked, io);
+    const warnings = await operations.checkAdded(settings, added, io);
+    const report = { ...added, ...(warnings.length > 0 && { warnings }) };
     const { printReport } = await import("../print/report.ts");
-    printReport(host, options, { report, print: printAdded });
+    const { printValueWarnings } = await import("../print/value-warnings.ts");
+    printReport(host, options, {
+      report,
+      print: (each, paint) => printAdded(each) + printValueWarnings(warnings, paint),
+    });
     return EXIT.ok;
   },
 };

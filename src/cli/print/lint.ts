@@ -6,6 +6,7 @@ import { printProblems } from "./held.ts";
 import { printOmitted } from "./omitted.ts";
 import { printCharts } from "./packages.ts";
 import type { Paint } from "./report.ts";
+import { printValueWarnings } from "./value-warnings.ts";
 
 /** Maximum number of ignored files that the short output lists. */
 const MAX_IGNORED = 5;
@@ -37,6 +38,7 @@ export function printLint(report: LintReport, paint: Paint, isWhole = false): st
     ...(isWhole ? [objects, printCharts(report.charts ?? [], paint)] : []),
     ignored,
     printOmitted(omitted, paint),
+    printValueWarnings(report.warnings ?? [], paint),
     printProblems(problems, paint),
     sum,
   ]

@@ -18,6 +18,7 @@ import type { PlanReport } from "../reports.ts";
 import { removedAddons } from "../status/removed-addons.ts";
 import { planOfAddon } from "./addon-plan.ts";
 import { desiredDigest } from "./bound-plan.ts";
+import { lapsedWarnings } from "./lapsed-warnings.ts";
 import { networkWarnings } from "./network-warnings.ts";
 import {
   missingDirectory,
@@ -56,7 +57,10 @@ export async function planPass(
     ...removedAddons(planned, opened),
     ...(daemon && { daemon }),
   };
-  return options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
+  const shown = options.addon === undefined ? report : planOfAddon(report, opened, options.addon);
+  // The check runs Helm, so it is left to the review and to the add-ons that the plan shows.
+  const lapsed = options.isForApply === true ? [] : await lapsedWarnings(opened, shown, { ...options, client, signal });
+  return lapsed.length === 0 ? shown : { ...shown, warnings: [...(shown.warnings ?? []), ...lapsed] };
 }
 
 /** Builds the plan report from a reconcile loop that has read the files and the cluster, but has written nothing yet. */

@@ -10,12 +10,13 @@ import { type Declaration, describeDuplicates } from "../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
 import { namespaceOf } from "../../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../../object/index.ts";
-import type { OperationIo } from "../../setup/index.ts";
+import { type OperationIo, renderSettings } from "../../setup/index.ts";
 import type { LintObject, LintReport } from "../reports.ts";
 import { comparePlaces } from "./compare-places.ts";
 import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environment-files.ts";
 import { networkAdvice } from "./network-advice.ts";
-import { loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
+import { environmentOf, loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
+import { lacksValues, valueWarnings } from "./value-warnings.ts";
 import { webhookAdvice } from "./webhook-advice.ts";
 
 /** Checks every environment of the directory, or only the environment selected in `settings`. Needs no cluster. */
@@ -33,11 +34,19 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
     io.log.warn("Add-on {addon}: {advice}", fields);
   const charts = distinct(packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }])));
   const reports = loaded.map((each) => lintReport(withRuleProblems(each.snapshot, offlineRules(each))));
-  const environments = loaded.flatMap(
-    ({ snapshot }) => snapshot.environments?.selected.map(({ name }) => name).join(",") || [],
+  const environments = loaded.flatMap(({ snapshot }) => environmentOf(snapshot) ?? []);
+  const rendered = loaded.flatMap(({ snapshot, packages }) =>
+    packages.flatMap(({ found, chart }) =>
+      found?.kind === "valid" && chart !== undefined
+        ? [{ found, files: snapshot, lacksValues: lacksValues(found, locked) }]
+        : [],
+    ),
   );
+  const { kubeVersion } = settings;
+  const warnings = await valueWarnings(rendered, renderSettings(settings, io), { kubeVersion, signal: io.signal });
   return {
     ...combined(reports, environments),
+    ...(warnings.length > 0 && { warnings }),
     ...(environments.length > 0 && { environments }),
     ...(charts.length > 0 && { charts }),
   };

@@ -95,15 +95,25 @@ export async function loadOffline(settings: Settings, io: OfflineIo): Promise<Of
  * once.
  */
 export async function loadEachOffline(settings: Settings, io: OfflineIo): Promise<readonly OfflineDirectory[]> {
-  const source = commandSource(settings, io);
   const options = { ...offlineOptions(settings, io), renders: new Map() };
-  const first = await loadEnvironment(source, settings.environment, io.signal);
-  const names = (settings.environment === undefined && first.environments?.available) || [];
-  const loaded = names.length === 0 ? [await renderOffline(first, options, io.signal)] : [];
-  for (const name of names)
-    loaded.push(await renderOffline(await loadEnvironment(source, [name], io.signal), options, io.signal));
+  const loaded: OfflineDirectory[] = [];
+  for await (const files of eachEnvironment(settings, io)) loaded.push(await renderOffline(files, options, io.signal));
   warnOfCharts(loaded, settings, io);
   return loaded;
+}
+
+/** The files with each environment in turn, unless `settings` selects one. */
+export async function* eachEnvironment(settings: Settings, io: OfflineIo): AsyncGenerator<ManifestSnapshot> {
+  const source = commandSource(settings, io);
+  const first = await loadEnvironment(source, settings.environment, io.signal);
+  const names = (settings.environment === undefined && first.environments?.available) || [];
+  if (names.length === 0) yield first;
+  for (const name of names) yield await loadEnvironment(source, [name], io.signal);
+}
+
+/** The environments that were selected for a snapshot, in the format of `--environment`. */
+export function environmentOf({ environments }: ManifestSnapshot): string | undefined {
+  return environments?.selected.map(({ name }) => name).join(",") || undefined;
 }
 
 /** @throws KeelsonError `Refused` if the source does not have the environment */

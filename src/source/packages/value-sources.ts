@@ -4,6 +4,8 @@ import { posix } from "node:path";
 import { DocumentLines, readDocuments } from "../../manifest/index.ts";
 import { equalJson, fieldOf, formatPath, isJsonObject, type JsonObject } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
+import type { PackageFile } from "../directory/package-tree.ts";
+import type { DecryptedFile } from "../sops/load-decrypted.ts";
 import { chartValues, type ValuesLayer } from "./chart-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 
@@ -13,8 +15,15 @@ export interface SourcedValue {
   readonly value: unknown;
   /** Where the value is set, such as `dns/values.yaml:3`. */
   readonly source: string;
+  /** The file or object of {@link source}. */
+  readonly file: string;
+  /** The line in that file as it is stored, so also for an encrypted one. 0 for a descriptor or an object. */
+  readonly line: number;
   readonly isConfidential: boolean;
 }
+
+/** `storedLineOf` gives the line in an encrypted file. */
+type PlacedLayer = ValuesLayer & { readonly storedLineOf?: (keys: readonly string[]) => number };
 
 /** Flattens nested values. Descends only into non-empty mappings, so a list or an empty mapping counts as one value. */
 export function valueLeaves(
@@ -36,27 +45,31 @@ export function valueLeaves(
 export function sourcedValues(found: ValidPackage): readonly SourcedValue[] {
   const { folder, descriptor, tree = new Map(), clusterLayers = [], overrideLayers = [] } = found;
   const merged = chartValues({ descriptor, tree });
-  const own: ValuesLayer = { source: `${folder}/${DESCRIPTOR_FILE}`, values: descriptor.spec.values };
-  const layers = [...fileLayers(found), ...clusterLayers, own, ...overrideLayers];
+  const own: PlacedLayer = { source: `${folder}/${DESCRIPTOR_FILE}`, values: descriptor.spec.values };
+  const layers: readonly PlacedLayer[] = [...fileLayers(found), ...clusterLayers, own, ...overrideLayers];
   return valueLeaves(merged).map(({ keys, value }) => {
     const present = layers.filter(({ values }) => keys.reduce(fieldOf, values) !== undefined);
     const target = present.findLast(({ isLast }) => isLast === true);
     const layer = target ?? present.findLast(({ values }) => equalJson(keys.reduce(fieldOf, values), value)) ?? own;
     const source = layer.lineOf === undefined ? layer.source : `${layer.source}:${layer.lineOf(keys)}`;
     const isConfidential = (target === undefined ? [layer] : present).some((each) => each.isConfidential === true);
-    return { keys, value, source, isConfidential };
+    const line = (layer.lineOf ?? layer.storedLineOf)?.(keys) ?? 0;
+    return { keys, value, source, file: layer.source, line, isConfidential };
   });
 }
 
-function fileLayers({ folder, descriptor, tree }: ValidPackage): readonly ValuesLayer[] {
+function fileLayers({ folder, descriptor, tree }: ValidPackage): readonly PlacedLayer[] {
   return (descriptor.spec.valuesFiles ?? []).flatMap((written) => {
-    const file = tree?.get(posix.join(written, "."));
+    const file: (PackageFile & Partial<DecryptedFile>) | undefined = tree?.get(posix.join(written, "."));
     if (file === undefined) return [];
-    return [...readDocuments(file.read(), { lastKeyWins: true })].flatMap((document): ValuesLayer[] => {
+    return [...readDocuments(file.read(), { lastKeyWins: true })].flatMap((document, at): PlacedLayer[] => {
       if (document.kind === "fault") return [];
       const [source, lines] = [posix.join(folder, written), new DocumentLines(document)];
-      // Omit line numbers for a decrypted file, because they would not match the encrypted file.
-      if ("decrypted" in file) return [{ source, values: document.value, isConfidential: true }];
+      // The lines of a decrypted file do not match those of the encrypted file.
+      const stored = file.stored?.[at];
+      const storedLines = stored?.kind === "value" ? new DocumentLines(stored) : undefined;
+      const storedLineOf = (keys: readonly string[]): number => storedLines?.ofPath(keys) ?? 0;
+      if ("decrypted" in file) return [{ source, values: document.value, isConfidential: true, storedLineOf }];
       return [{ source, values: document.value, lineOf: (keys) => lines.ofPath(keys) }];
     });
   });

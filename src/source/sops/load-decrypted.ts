@@ -14,7 +14,7 @@ import type { SopsOptions } from "./run-sops.ts";
 type Outcome = Plaintext | KeelsonError | "plain";
 
 /** A package file that has been decrypted. */
-export interface DecryptedFile extends PackageFile {
+export interface DecryptedFile extends PackageFile, Pick<Plaintext, "stored"> {
   /** The values that were encrypted. */
   readonly decrypted: readonly string[];
   readonly format: Format;
@@ -147,7 +147,8 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
  */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;
-  if (!isKeelsonError(outcome)) return { ...file, decrypted: outcome.values, format: outcome.format };
+  if (!isKeelsonError(outcome))
+    return { ...file, decrypted: outcome.values, format: outcome.format, stored: outcome.stored };
   const fail = (): never => {
     throw new KeelsonError(outcome.code, `${name}: ${outcome.message}`);
   };

@@ -18,6 +18,8 @@ export interface Plaintext {
   /** The values that were encrypted. */
   readonly values: readonly string[];
   readonly format: Format;
+  /** The documents of the encrypted file. Their lines differ from those of {@link bytes}. */
+  readonly stored: readonly (Document | undefined)[];
 }
 
 /**
@@ -54,6 +56,7 @@ export async function decrypt(
   return {
     bytes: use === "input" ? (joined ?? Buffer.from(outputs.join("\n---\n"))) : marked(documents, use),
     values: [...new Set(values.filter((value) => typeof value !== "boolean").map(String))],
+    stored: use === "input" ? documents.map(({ stored }) => stored) : [],
     format: parts[0]?.format ?? "yaml",
   };
 }
