@@ -27,12 +27,23 @@ export function loadSettings(source: SettingsSource): Settings {
   const rows: readonly (readonly [string, Setting<unknown>])[] = Object.entries(SETTINGS);
   const settings = Object.fromEntries(rows.map(([key, setting]) => [key, readSetting(setting, source)])) as Settings;
   // Reject a bad address before anything logs it, because it may contain a password.
-  if (isGitPath(settings.addonPath)) parseGitReference(settings.addonPath);
+  const git = isGitPath(settings.addonPath) ? withoutLogin(settings) : {};
   if (settings.rollbackAfterMs > 0 && settings.revisions === 0)
     throw new KeelsonError("InvalidFlag", "--rollback-after needs revisions to go back to: remove --revisions 0", {
       object: "--rollback-after",
     });
-  return { ...settings, kubectl: { ...settings.kubectl, ...parseKubectlFlags(source.kubectlFlags ?? []) } };
+  return { ...settings, ...git, kubectl: { ...settings.kubectl, ...parseKubectlFlags(source.kubectlFlags ?? []) } };
+}
+
+/** Moves the login out of a Git address. Beside a password it is the user, as in the addresses of Azure DevOps. */
+function withoutLogin({ addonPath, gitPasswordFile, gitUsername }: Settings): Partial<Settings> {
+  const { text, login } = parseGitReference(addonPath);
+  if (login === undefined) return {};
+  if (gitPasswordFile === undefined) return { addonPath: text, gitToken: login };
+  if ([SETTINGS.gitUsername.default, login].includes(gitUsername)) return { addonPath: text, gitUsername: login };
+  throw new KeelsonError("InvalidFlag", "--addon-path: the address and --git-username name different users: keep one", {
+    object: "--addon-path",
+  });
 }
 
 /** Parses a duration flag that is not in the settings table, in milliseconds. Throws `InvalidFlag`. */

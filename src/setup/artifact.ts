@@ -42,6 +42,7 @@ export function remoteSource(
       credentials: {
         username: settings.gitUsername,
         passwordFile: settings.gitPasswordFile,
+        token: settings.gitToken,
         sshKey: settings.gitSshKey,
         knownHosts: settings.gitKnownHosts,
         ca: settings.gitCa,

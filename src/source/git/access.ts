@@ -9,6 +9,8 @@ import type { GitConfig, Workspace } from "./workspace.ts";
 export interface GitCredentials {
   readonly username: string;
   readonly passwordFile?: string | undefined;
+  /** A token from the address, in place of `passwordFile`. */
+  readonly token?: string | undefined;
   readonly sshKey?: string | undefined;
   readonly knownHosts?: string | undefined;
   readonly ca?: string | undefined;
@@ -27,12 +29,13 @@ export interface Access {
 /** ssh uses the first value of an option, and the command line comes before its configuration files. */
 const SSH_OPTIONS = ["StrictHostKeyChecking=yes", "NoHostAuthenticationForLocalhost=no", "BatchMode=yes"];
 
-/** The scheme of the `Authorization` header. */
-export type Scheme = "Basic" | "Bearer";
+/** The scheme of the `Authorization` header. `User` is `Basic` with the token as the user, as Git sends that of an address. */
+export type Scheme = "Basic" | "Bearer" | "User";
 
 /** The ways to send the password, in the order in which to try them. Some servers take a token without a user only as `Bearer`. */
-export function schemesOf({ username, passwordFile }: GitCredentials): readonly Scheme[] {
-  return passwordFile !== undefined && ["", "git"].includes(username) ? ["Basic", "Bearer"] : ["Basic"];
+export function schemesOf({ username, passwordFile, token }: GitCredentials): readonly Scheme[] {
+  const hasToken = (passwordFile ?? token) !== undefined && ["", "git"].includes(username);
+  return hasToken ? ["Basic", "Bearer", "User"] : ["Basic"];
 }
 
 /**
@@ -64,17 +67,17 @@ export async function ownSshCommand(workspace: Workspace): Promise<string> {
   return stdout.toString().trim() || (program ? '"$GIT_SSH"' : "ssh");
 }
 
-function overHttp(url: string, { username, passwordFile, ca }: GitCredentials, scheme: Scheme): Access {
+function overHttp(url: string, { username, passwordFile, token, ca }: GitCredentials, scheme: Scheme): Access {
   if (ca !== undefined) read("--git-ca", ca);
-  const password = passwordFile === undefined ? undefined : read("--git-password-file", passwordFile).trim();
+  const password = passwordFile === undefined ? token : read("--git-password-file", passwordFile).trim();
   if (scheme === "Bearer" && /\p{Cc}/u.test(password ?? ""))
     throw new KeelsonError("Unreadable", `--git-password-file ${passwordFile} has several lines: keep only the token`);
-  const basic = Buffer.from(`${username}:${password}`).toString("base64");
+  const basic = Buffer.from(scheme === "User" ? `${password}:` : `${username}:${password}`).toString("base64");
   // Git would send the header to the target of a redirect too. The empty values clear the user's lists.
   const login: GitConfig = [
     ["credential.helper", ""],
     [`http.${url}.extraHeader`, ""],
-    [`http.${url}.extraHeader`, `Authorization: ${scheme} ${scheme === "Basic" ? basic : password}`],
+    [`http.${url}.extraHeader`, `Authorization: ${scheme === "Bearer" ? `Bearer ${password}` : `Basic ${basic}`}`],
     [`http.${url}.followRedirects`, "false"],
   ];
   // Plain HTTP must not leave the machine, through a proxy or a redirect.

@@ -88,7 +88,7 @@ export class GitRemote implements Remote<PulledCommit> {
     return isKnown ? error : unavailable(messageOf(error));
   }
 
-  /** Runs requests in the emptied workspace. If the server refuses the login, tries the other way to send a token. */
+  /** Runs requests in the emptied workspace. If the server refuses the login, tries the other ways to send a token. */
   async #connected<T>(workspace: Workspace, work: (connection: Connection) => Promise<T>): Promise<T> {
     const { reference, credentials, clock } = this.#options;
     workspace.reset();
@@ -101,11 +101,16 @@ export class GitRemote implements Remote<PulledCommit> {
       this.#scheme = scheme;
       return result;
     };
-    const other = schemesOf(credentials).find((scheme) => scheme !== this.#scheme);
-    return attempt(this.#scheme).catch((error: unknown) => {
-      if (other === undefined || !isLoginRefused(error)) throw error;
-      return attempt(other).catch((second: unknown) => Promise.reject(isLoginRefused(second) ? error : second));
-    });
+    let firstRefusal: unknown;
+    for (const scheme of new Set([this.#scheme, ...schemesOf(credentials)])) {
+      try {
+        return await attempt(scheme);
+      } catch (error) {
+        if (!isLoginRefused(error)) throw error;
+        firstRefusal ??= error;
+      }
+    }
+    throw firstRefusal;
   }
 
   /** Downloads a commit, and returns the path of its pack. */

@@ -19,7 +19,9 @@ it.each([
 
 it.each([
   ["git+https://user:canary@h.test/r.git", "--git-password-file"],
-  ["git+https://canary@h.test/r.git", "--git-password-file"],
+  ["git+https://canary%0A@h.test/r.git", "control character"],
+  ["git+https://canary%@h.test/r.git", "invalid escape"],
+  ["git+http://canary@h.test/r.git", "only for loopback"],
   ["git+https://user:ca/canary@h.test/r.git", "--git-password-file"],
   ["git+ssh://user:canary@h.test/r.git", "--git-password-file"],
   ["https://user:canary@h.test/r.git", "--git-password-file"],

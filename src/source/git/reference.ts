@@ -4,8 +4,10 @@ import { isForeignHost } from "../../loopback/index.ts";
 
 /** A parsed `git+…` address. */
 export interface GitReference {
-  /** The address as the user wrote it. */
+  /** The address as the user wrote it, without {@link login}. */
   readonly text: string;
+  /** What an HTTP address has before its host: a token, or the user of `--git-password-file`. Never show it. */
+  readonly login?: string;
   /** The repository's URL, without `git+`, folder and ref. */
   readonly url: string;
   /** The path of the add-on directory in the repository; "" for its top. */
@@ -17,6 +19,8 @@ export interface GitReference {
 }
 
 const ADDRESS = /^git\+(https?|ssh|file):\/\/([^/?#]*)(\/[^?#]*?)(?:\/\/([^?#]*))?(?:\?(.*))?$/is;
+/** `TOKEN@`, `TOKEN:@` or `:TOKEN@` before the host of an HTTP address. */
+const LOGIN = /(?<=^git\+https?:\/\/)(?::([^/?#:]+)|([^/?#:]+):?)@/i;
 /** A host with optional port. Neither it nor a user starts with a dash, so ssh cannot take them for an option. */
 const HOST = /^(?:\w[\w.-]*|\[[0-9a-f:]+\])(?::\d+)?$/i;
 /** A user of SSH, after decoding. It may be a mail address. */
@@ -50,11 +54,20 @@ export function withoutCredentials(text: string): string {
  * @throws KeelsonError InvalidFlag
  */
 export function parseGitReference(text: string): GitReference {
+  const [, password, user] = LOGIN.exec(text) ?? [];
+  const written = password ?? user;
+  if (written === undefined) return parseAddress(text);
+  const login = decoded(written);
+  if (/\p{Cc}/u.test(login)) throw malformed("the token in the address has a control character: remove it");
+  return { ...parseAddress(text.replace(LOGIN, "")), login };
+}
+
+function parseAddress(text: string): GitReference {
   const [, written = "", authority = "", path = "", folder = "", query] = ADDRESS.exec(text) ?? [];
   const [scheme, repository] = [written.toLowerCase(), path.replace(/\/$/, "")];
   const url = `${scheme}://${authority}${repository}`;
   if (/^[^/]*(?:https?:\/\/[^/]*|:\/\/[^/@:]*:(?!\d+\/)[^@]*)@/i.test(text))
-    throw malformed("the address contains a user name or password: use --git-username and --git-password-file");
+    throw malformed("the address contains a user name and password: use --git-username and --git-password-file");
   const isHostValid = scheme === "file" ? authority === "" : isAuthority(authority);
   if (!isHostValid || !/^\/[^/]/.test(repository) || /\p{Cc}/u.test(decoded(text)) || !URL.canParse(url))
     throw malformed(`this is not the address of a Git source: ${FORM}`);

@@ -48,7 +48,7 @@ export class RequestError extends KeelsonError {
 const ADVICE: readonly (readonly [RegExp, string])[] = [
   [/Host key verification failed/, "add the server's verified host key to --git-known-hosts or ~/.ssh/known_hosts"],
   [/Permission denied \(/, "check --git-ssh-key, and that the key may read the repository"],
-  [LOGIN_REFUSED, "check --git-username and --git-password-file"],
+  [LOGIN_REFUSED, "check --git-username and --git-password-file, or the token in the address"],
   [/not our ref/, "push the commit, or correct ?ref="],
   [/certificate/i, "for a private CA, pass its certificate with --git-ca"],
   [/error: 30\d/, "the server redirects: use the repository's current address, which may end in .git"],
