@@ -99,7 +99,7 @@ function placeOf(
     const own = posix.join(folder, path);
     const isOfObject = content.includes(object.kind) && content.includes(object.name);
     return content.split("\n").flatMap((each, at) => {
-      if (each.trimStart().startsWith("#") && !each.includes(wanted)) return [];
+      if (each.trimStart().startsWith("#") && each.trim() !== wanted) return [];
       if (name === undefined ? !each.includes(wanted) : !isSuspect(each)) return [];
       const likeness = [own === file && at + 1 >= line, each.includes(wanted), isOfObject].filter(Boolean).length;
       return [{ place: `${own}:${at + 1}`, likeness }];

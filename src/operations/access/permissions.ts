@@ -214,7 +214,10 @@ function permissionsTo(
   verbs: readonly string[],
   names: readonly string[] = [],
 ): readonly Permission[] {
-  return verbs.map((verb) => ({ namespace, group, resource, verb, names }));
+  // A variable from the cluster stays as it is written, and may stand for any name.
+  const isOpen = (text: string): boolean => text.includes("${");
+  const where = { namespace: isOpen(namespace) ? "" : namespace, names: names.some(isOpen) ? [] : names };
+  return verbs.map((verb) => ({ ...where, group, resource, verb }));
 }
 
 function overridePermissions({ set, hasOverrides }: PermissionsInput): readonly Permission[] {

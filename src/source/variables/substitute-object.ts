@@ -14,9 +14,10 @@ export type ScalarPath = readonly (string | number)[];
 export type Substitute = (text: string, path: ScalarPath) => string;
 
 const SWITCH = "kustomize.toolkit.fluxcd.io/substitute";
-/** Matches a text that Go's YAML library does not write as a plain scalar. */
-const NEEDS_QUOTES =
-  /^(?:[ #,[\]{}&*!|>'"%@`]|[-?] |---|\.\.\.)|:(?: |$)| #| $|[^ -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/;
+/** A character that Go's YAML library writes only in double quotes. */
+const SPECIAL = /[^\n -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/;
+/** With {@link SPECIAL}, matches a text that it does not write as a plain scalar. */
+const NOT_PLAIN = /^(?:[ #,[\]{}&*!|>'"%@`]|[-?] |---|\.\.\.)|:(?: |$)| #| $|\n/;
 const QUOTED = /^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')$/;
 /** The fields that take only text: those of every object, and those of built-in kinds. */
 const METADATA_TEXT = /^metadata (?:name|namespace|(?:labels|annotations) \S+)$/;
@@ -34,7 +35,8 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
 
   const scalar = (text: string, path: ScalarPath, isKey: boolean): unknown => {
     const result = text.includes("$") ? substitute(text, path) : text;
-    if (result === text || NEEDS_QUOTES.test(text)) return result;
+    if (result === text) return result;
+    if (NOT_PLAIN.test(text) || SPECIAL.test(text)) return isKey ? result : chomped(result, text);
     const plain = result.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
     const [unquoted] = QUOTED.test(plain) ? documentsOf(`text: ${plain}`) : [];
     if (unquoted !== undefined) return fieldOf(unquoted, "text");
@@ -63,4 +65,11 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
     return isSame ? value : Object.fromEntries(entries);
   };
   return visit(object, []) as JsonObject;
+}
+
+/** Flux has a text of several lines as a block scalar, which drops last lines that have become empty. */
+function chomped(result: string, text: string): string {
+  if (!text.includes("\n") || text.endsWith("\n\n") || / (?:\n|$)/.test(text) || SPECIAL.test(text)) return result;
+  const lines = result.replace(/(?<!\n)\n+$/, "");
+  return text.endsWith("\n") && lines !== "" ? `${lines}\n` : lines;
 }
