@@ -117,13 +117,3 @@ function collectSecrets(tree: PackageFiles, secrets: SecretValues): void {
     secrets.addValues([contents, pairs.map((pair) => pair.slice(pair.indexOf("=") + 1))], true);
   }
 }
-
-/** Like {@link renderKustomization}, for a caller that cannot run the hooks of `helmCharts`. */
-export async function buildKustomization(
-  found: KustomizedPackage,
-  workspace: Workspace,
-): Promise<RenderedChart["objects"]> {
-  const { objects, chart } = await renderKustomization(found, {}, workspace);
-  if (chart === undefined) return objects;
-  throw new KeelsonError("InvalidManifest", "helmCharts is not supported: use spec.chart with spec.patches");
-}

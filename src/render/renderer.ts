@@ -41,7 +41,7 @@ import {
   requireHelm4,
 } from "./helm.ts";
 import { unusedIntegers } from "./integers.ts";
-import { buildKustomization } from "./kustomize.ts";
+import { loadKustomizedCharts, renderKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
 import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
 import { asWritten, contentOf, isRunEvent } from "./output.ts";
@@ -130,7 +130,7 @@ export class Renderer {
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
-      finish(await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own), own, workspace),
+      finish({ objects: await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own) }, own, workspace),
     );
     return this.masked(rendered, found, context);
   }
@@ -160,8 +160,10 @@ export class Renderer {
 
   /** A package's chart as Helm loads it. */
   load(found: ValidPackage, signal: AbortSignal): Promise<LoadedChart> {
-    const { chart = "" } = found.descriptor.spec;
-    return this.#run(found, signal, (own, workspace) => loadChart({ ...own, chart }, workspace));
+    const { chart = "", kustomize } = found.descriptor.spec;
+    return this.#run(found, signal, async (own, workspace) =>
+      kustomize === undefined ? loadChart({ ...own, chart }, workspace) : loadKustomizedCharts({ ...own, kustomize }),
+    );
   }
 
   /** Whether a chart may render differently after new resource kinds are added to these API groups. Executes no templates. */
@@ -180,7 +182,7 @@ export class Renderer {
       const built = await this.#build(own, context, workspace);
       const rendered = {
         ...built,
-        ...(await finish(built.objects, { ...own, isTwin: context.isTwin === true }, workspace)),
+        ...(await finish(built, { ...own, isTwin: context.isTwin === true }, workspace)),
       };
       if (rendered.objects.length > 0 || built.objects.some(({ hooks }) => built.chart && hooks?.some(isRunEvent)))
         return rendered;
@@ -231,7 +233,7 @@ export class Renderer {
     const { chart, kustomize } = found.descriptor.spec;
     const manifests = manifestPaths(found.descriptor.spec, found.tree) ?? [];
     const input = { ...found, isRaw: substitutes(found.descriptor) };
-    if (kustomize !== undefined) return { objects: await buildKustomization({ ...input, kustomize }, workspace) };
+    if (kustomize !== undefined) return renderKustomization({ ...input, kustomize }, context, workspace);
     if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(input, path)) };
     if (!this.#hasHelm4) await requireHelm4(workspace);
     this.#hasHelm4 = true;
@@ -246,19 +248,19 @@ function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(render
 
 /** Applies patches and then variables, as Flux does, and separates a chart's hooks from its objects. */
 async function finish(
-  built: readonly ManifestObject[],
+  built: Built,
   found: TreePackage & { readonly isTwin?: boolean },
   workspace: Workspace,
 ): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
-  const { objects: patched, warnings } = await applyPatches(built, found, workspace);
+  const { objects: patched, warnings } = await applyPatches(built.objects, found, workspace);
   const { objects: all, ...rest } = substitutes(found.descriptor)
     ? withVariables(patched, found, found.isTwin === true)
     : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode };
-  if (spec.chart === undefined) {
+  if (spec.chart === undefined && built.chart === undefined) {
     // A manifest that no patch has touched still has its own warning.
     const unwarned = all.filter((object) => object.warnings.length === 0).flatMap(describeArgoHook);
     return {
@@ -268,15 +270,19 @@ async function finish(
       ...rest,
     };
   }
-  const isHook = (object: ManifestObject): boolean => object.hooks !== undefined && !isFromCrds(object);
+  const isHook = (object: ManifestObject): boolean =>
+    object.hooks !== undefined && (spec.chart === undefined || !isFromCrds(object));
   const releaseName = ownReleaseName(found.descriptor);
-  const ofChart: PackageRef = { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
+  // The objects of a kustomization's `helmCharts` belong to no release, so they get none of Helm's labels.
+  const ofChart: PackageRef =
+    spec.chart === undefined ? ref : { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
   const hooks = all.filter(isHook);
   const rollbackHooks = hooks.flatMap(({ hooks: events = [], kind, name }) =>
     events.filter((event) => event.endsWith("-rollback")).map((event) => `${event} ${kind} ${name}`),
   );
   const objects = all.filter((object) => !isHook(object)).map((object) => inPackage(object, ofChart));
   return {
+    ...rest,
     objects: lastOfEach(objects),
     hooks: hooks.filter((hook) => hook.hooks?.some(isRunEvent)),
     ...(rollbackHooks.length > 0 && { rollbackHooks }),

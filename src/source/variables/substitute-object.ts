@@ -37,13 +37,7 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
     const result = text.includes("$") ? substitute(text, path) : text;
     if (result === text) return result;
     if (NOT_PLAIN.test(text) || SPECIAL.test(text)) return isKey ? result : chomped(result, text);
-    const plain = result.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
-    const [unquoted] = QUOTED.test(plain) ? documentsOf(`text: ${plain}`) : [];
-    if (unquoted !== undefined) return fieldOf(unquoted, "text");
-    const resolved = resolvePlain(plain);
-    if (isKey) return keyText(resolved) ?? plain;
-    const { value } = resolved;
-    return takesOnlyText(path.join(" ")) || (typeof value === "number" && !Number.isFinite(value)) ? plain : value;
+    return typed(result, isKey ? "key" : takesOnlyText(path.join(" ")) ? "text" : "any");
   };
 
   const visit = (value: unknown, path: ScalarPath): unknown => {
@@ -72,4 +66,15 @@ function chomped(result: string, text: string): string {
   if (!text.includes("\n") || text.endsWith("\n\n") || / (?:\n|$)/.test(text) || SPECIAL.test(text)) return result;
   const lines = result.replace(/(?<!\n)\n+$/, "");
   return text.endsWith("\n") && lines !== "" ? `${lines}\n` : lines;
+}
+
+/** Reads a text as the scalar that it is in YAML, with quotes or without. */
+function typed(text: string, wanted: "key" | "text" | "any"): unknown {
+  const plain = text.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
+  const [quoted] = QUOTED.test(plain) ? documentsOf(`text: ${plain}`) : [];
+  if (quoted !== undefined) return fieldOf(quoted, "text");
+  const resolved = resolvePlain(plain);
+  if (wanted === "key") return keyText(resolved) ?? plain;
+  const { value } = resolved;
+  return wanted === "text" || (typeof value === "number" && !Number.isFinite(value)) ? plain : value;
 }
