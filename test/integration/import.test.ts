@@ -451,20 +451,25 @@ describeWithControlPlane("keelson import", (plane) => {
     );
     expect(all.out).toMatch(/taken .*not imported: .*exists/);
     expect((await run("edited", ...chart("edited"))).out).toMatch(/differs: .*ConfigMap edited: data.v/);
-    expect((await run("with.dot", ...chart("with.dot"))).out).toMatch(/not imported: .*metadata.name/);
+    expect((await run("with.dot", ...chart("with.dot"))).out).toMatch(/with.dot, as with-dot .*takes over/);
+    // A second run compares the package as it is, and needs no chart.
+    expect((await run("edited")).out).toMatch(/differs: .*Wrote 0 packages.*Left 1 package/s);
+    await kubectl("", "patch", "configmap", "edited", "-n", "mixed", "-p", '{"data":{"v":"1"}}');
+    expect(await run("edited")).toMatchObject({ code: 0, out: expect.stringContaining("keelson apply") });
     expect(await run("absent")).toMatchObject({ code: 3, err: expect.stringContaining("no Helm release absent") });
   });
 
-  itNightly("leaves a patch with a secret out, and imports one of two releases with the same name", async () => {
+  itNightly("leaves a patch with a secret out, and imports two releases with the same name", async () => {
     const [{ install, put, keelson, root, leaks }, other] = [await fixture("one"), await fixture("two")];
     await Promise.all([install("twin", {}), other.install("twin", {})]);
     const patch = `{apiVersion: v1, kind: Secret, metadata: {name: s-twin}, stringData: {more: ${WORD}}}`;
     await put("HelmRelease", { name: "twin" }, { spec: { postRenderers: [{ kustomize: { patches: [{ patch }] } }] } });
     const flags = ["--addon-path", root, "--repo", await serve(CHART)];
 
-    expect((await keelson("import", "twin", ...flags)).out).toContain("two/twin has the same name");
-    expect(existsSync(root)).toBe(false);
-    expect((await keelson("import", "one/twin", ...flags)).out).toMatch(/differs: .*patch 1, which is left out/);
+    const { out } = await keelson("import", "twin", ...flags);
+
+    expect(readdirSync(root)).toEqual(["one-twin", "two-twin"]);
+    expect(out).toMatch(/as one-twin .*differs: .*patch 1, which is left out.*\n.*as two-twin .*takes over/);
     expect(leaks()).toEqual([]);
   });
 

@@ -1,7 +1,7 @@
 import { UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
 import { type Imported, type ImportReport, moves } from "../../operations/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
-import { countOf, formatTable, formatTitledTable, joinSections } from "../terminal/table.ts";
+import { countOf, formatTable, formatTitledTable, joinSections, type PaintedCell } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";
 import { argoSteps } from "./import-argo.ts";
 import { fluxSteps } from "./import-flux.ts";
@@ -33,7 +33,7 @@ export function printImport(report: ImportReport, paint: Paint): string {
   const packaged = all.filter(({ outcome }) => outcome === "takes-over" || outcome === "differs");
   const written = packaged.filter(({ existed }) => existed !== true).flatMap(packagesOf);
   const kept = packaged.flatMap(packagesOf).length - written.length;
-  const resultOf = ({ outcome, message }: Imported): { readonly text: string; readonly paint: Paint[keyof Paint] } => {
+  const resultOf = ({ outcome, message }: Imported): PaintedCell => {
     const [text, colour] = RESULTS[outcome];
     return { text: message ? `${text}: ${message}` : text, paint: paint[colour] };
   };
@@ -130,7 +130,11 @@ function stepsOf(report: ImportReport): readonly Step[] {
       "Allow the take-over, for one hour. If a release has changed since this import, that accepts an upgrade:",
       moving
         .filter(({ needsAdopt }) => needsAdopt)
-        .flatMap((each) => packagesOf(each).map((name) => `keelson adopt helm/${name} -n ${each.namespace}`)),
+        .flatMap((each) =>
+          packagesOf(each).map(
+            (name) => `keelson adopt helm/${name} ${name === each.name ? "" : `${folder} `}-n ${each.namespace}`,
+          ),
+        ),
     ],
     [
       "Commit the directory and let a daemon read it, or apply it once:",
