@@ -60,7 +60,7 @@ const LAYERS = {
 };
 
 // All npm packages are devDependencies: the published package needs none, because the build bundles these.
-const BUNDLED = ["commander", "diff", "js-yaml", "picocolors", "prom-client", "re2js", "socks", "valibot"];
+const BUNDLED = ["commander", "diff", "ignore", "js-yaml", "picocolors", "prom-client", "re2js", "socks", "valibot"];
 
 const TESTS = "[.](test|case)[.]ts$";
 

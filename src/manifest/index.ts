@@ -39,6 +39,7 @@ export type {
   Artifact,
   ContentChange,
   DocumentName,
+  Exclusion,
   FileWarning,
   IgnoredFile,
   ManifestIdentity,

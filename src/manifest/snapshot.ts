@@ -198,6 +198,14 @@ export interface Environments {
   readonly selected: readonly { readonly name: string; readonly directory: ManifestSnapshot }[];
 }
 
+/** What a `.keelsonignore` excludes. */
+export interface Exclusion {
+  /** The file's text. */
+  readonly patterns: string;
+  /** The excluded files and folders, but not what is below those. A folder ends with a slash. */
+  readonly paths: readonly string[];
+}
+
 /** An immutable snapshot of a source's content. */
 export interface ManifestSnapshot {
   /** The directory's path, as the caller specified it. */
@@ -211,6 +219,8 @@ export interface ManifestSnapshot {
   readonly problems: readonly Problem[];
   readonly warnings: readonly FileWarning[];
   readonly ignored: readonly IgnoredFile[];
+  /** Absent unless the root has a `.keelsonignore`. */
+  readonly exclusion?: Exclusion;
   /** The number of manifest files, including those that could not be read. */
   readonly files: number;
   /**

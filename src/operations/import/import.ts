@@ -9,6 +9,7 @@ import { loadVariants } from "../offline/environment-files.ts";
 import { argoRemains } from "./applications/remains.ts";
 import { valueAt } from "./declaration.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
+import { excludeOthers } from "./exclude-others.ts";
 import { fluxRemains } from "./kustomizations/remains.ts";
 import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
 import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./release-entry.ts";
@@ -28,7 +29,7 @@ export async function importReleases(
   io: OperationIo,
 ): Promise<ImportReport> {
   requireLocalPath(settings.addonPath);
-  const { packages: existing, variants } = await loadVariants(settings, io);
+  const { snapshot, packages: existing, variants } = await loadVariants(settings, io);
   return withClient(settings, io, async (client, clusterName) => {
     const selected = await select(options, { client, signal: io.signal, settings, io, existing });
     const { context } = selected;
@@ -46,7 +47,8 @@ export async function importReleases(
     const outcome = { releases, units, packages, moves: isMoving, cluster: context.cluster };
     const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
     const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
-    const warnings = [...selected.warnings, ...ofFlux, ...ofArgo];
+    const excluded = unitEntries.some((each) => each.packages.length > 0) ? excludeOthers(snapshot, context) : [];
+    const warnings = [...selected.warnings, ...excluded, ...ofFlux, ...ofArgo];
     return {
       ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
       ...(units.length > 0 && { units, clone: context.clone.folder }),

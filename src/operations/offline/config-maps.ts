@@ -2,7 +2,7 @@ import { isUtf8 } from "node:buffer";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeObject } from "../../object/index.ts";
 import type { DirectoryFile } from "../../source/index.ts";
-import { originKey, packBundle, partName, readDirectory } from "../../source/index.ts";
+import { IGNORE_FILE, originKey, packBundle, partName, readDirectory } from "../../source/index.ts";
 
 /** The maximum bytes of data to put in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
@@ -31,9 +31,8 @@ export interface ConfigMapNames {
  */
 export function configMaps(directory: string, { name, namespace, isBundle }: ConfigMapNames): readonly KubeObject[] {
   const { files, hasPackages, hasEnvironments } = readDirectory(directory);
-  const contents =
-    (isBundle || hasPackages || hasEnvironments || files.some(refersToAddons) ? undefined : asText(files)) ??
-    asBundle(files);
+  const needsFolders = hasPackages || hasEnvironments || files.some(refersToAddons) || files.some(isIgnoreFile);
+  const contents = (isBundle || needsFolders ? undefined : asText(files)) ?? asBundle(files);
   const key = originKey(namespace, name);
   const origin = key.length > MAX_KEY_LENGTH ? {} : { [key]: "" };
   return contents.map((content, index) => ({
@@ -48,6 +47,10 @@ export function configMaps(directory: string, { name, namespace, isBundle }: Con
 /** The names of all ConfigMaps for one directory: `NAME`, `NAME-2`, `NAME-3`, … */
 export function configMapNames(first: string): readonly string[] {
   return Array.from({ length: COUNT }, (_, index) => (index === 0 ? first : `${first}-${index + 1}`));
+}
+
+function isIgnoreFile({ path }: DirectoryFile): boolean {
+  return path === IGNORE_FILE;
 }
 
 /**

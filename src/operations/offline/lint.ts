@@ -105,7 +105,8 @@ function distinct<T>(items: readonly T[]): readonly T[] {
  */
 export function lintReport(snapshot: ManifestSnapshot): LintReport {
   const blank = [...snapshot.blank].map((file) => ({ file, reason: "it declares no objects" }));
-  const ignored = [...snapshot.ignored, ...blank];
+  const excluded = (snapshot.exclusion?.paths ?? []).map((file) => ({ file, reason: "excluded by .keelsonignore" }));
+  const ignored = [...snapshot.ignored, ...excluded, ...blank];
   const objects: LintObject[] = [];
   const problems: ProblemReport[] = [];
   const absence = describeAbsence(snapshot);

@@ -1,7 +1,8 @@
 import { type LoadedText, loadText, MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
 import type { FileSystem } from "../directory/file-system.ts";
-import { type ScannedFile, scanDirectory } from "../directory/scan.ts";
+import { scanDirectory } from "../directory/scan.ts";
+import type { ScannedFile } from "../directory/scan-result.ts";
 import { mayBeEncrypted } from "../sops/ciphertext.ts";
 import { TREE_ROOT } from "./file-tree.ts";
 import { invalid } from "./manifest.ts";

@@ -1,8 +1,10 @@
 import { posix } from "node:path";
 import { requireLocalPath } from "../artifact/reference.ts";
+import { IGNORE_FILE } from "../directory/exclusion.ts";
 import { ENVIRONMENTS_FOLDER, isDescriptorPath, isEnvironmentPath } from "../directory/file-rules.ts";
 import { FileError, nodeFileSystem } from "../directory/file-system.ts";
-import { type ScannedFile, scanDirectory } from "../directory/scan.ts";
+import { scanDirectory } from "../directory/scan.ts";
+import type { ScannedFile } from "../directory/scan-result.ts";
 import { isSharedPath } from "../packages/named-paths.ts";
 import { type DirectoryFile, MAX_BUNDLED_BYTES } from "./bundle.ts";
 
@@ -42,6 +44,8 @@ export function readDirectory(root: string): DirectoryContent {
   const paths = new Set([
     ...manifests,
     ...charts,
+    // Without it, the daemon would take what a new pattern hides for removed.
+    ...(scan.exclusion === undefined ? [] : [IGNORE_FILE]),
     ...shared,
     ...folders.flatMap((folder) => packageFiles(root, folder)),
   ]);

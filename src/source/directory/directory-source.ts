@@ -1,6 +1,6 @@
 import { type Clock, type Heartbeat, Signal, systemClock, throwIfAborted } from "../../async/index.ts";
 import { isAborted } from "../../errors/index.ts";
-import type { IgnoredFile, ManifestSnapshot } from "../../manifest/index.ts";
+import type { Exclusion, IgnoredFile, ManifestSnapshot } from "../../manifest/index.ts";
 import { Interner } from "../../manifest/index.ts";
 import { requireLocalPath } from "../artifact/reference.ts";
 import { loadDecrypted } from "../sops/load-decrypted.ts";
@@ -13,7 +13,8 @@ import { type DirectoryRole, isEnvironmentPath } from "./file-rules.ts";
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { withoutSharedFiles } from "./hide-shared.ts";
 import { reloadTouched } from "./load-file.ts";
-import { type ScanResult, scanDirectory } from "./scan.ts";
+import { scanDirectory } from "./scan.ts";
+import type { ScanResult } from "./scan-result.ts";
 import { TimeLimit } from "./time-limit.ts";
 import { WatcherSet } from "./watcher-set.ts";
 
@@ -96,6 +97,7 @@ export class DirectorySource implements Source {
   #snapshot: ManifestSnapshot | undefined;
   #shownRevision = -1;
   #ignored: readonly IgnoredFile[] = [];
+  #exclusion: Exclusion | undefined;
   #mounts: ReadonlySet<string> = new Set();
   #configMaps: readonly string[] | undefined;
   #delivered = 0;
@@ -323,17 +325,18 @@ export class DirectorySource implements Source {
   /**
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
-  #noteSurroundings({ ignored, mounts: found, environments, configMaps }: ScanResult): void {
+  #noteSurroundings({ ignored, exclusion, mounts: found, environments, configMaps }: ScanResult): void {
     // While any file change is pending, keep listing the mount points that have disappeared. A file's removal takes effect
     // only after a delay, so snapshots still have the files of such a mount. They must list the mount for just as long.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     const isSame = isSameList(
-      [ignored, [...mounts], environments, configMaps],
-      [this.#ignored, [...this.#mounts], this.#available, this.#configMaps],
+      [ignored, [...mounts], environments, configMaps, exclusion],
+      [this.#ignored, [...this.#mounts], this.#available, this.#configMaps, this.#exclusion],
     );
     this.#available = environments;
     this.#configMaps = configMaps;
     this.#ignored = ignored;
+    this.#exclusion = exclusion;
     this.#mounts = mounts;
     if (!isSame) this.#shownRevision = -1;
   }
@@ -346,7 +349,8 @@ export class DirectorySource implements Source {
     const sequence = (this.#snapshot?.sequence ?? 0) + 1;
     const surroundings = { ignored: this.#ignored, mounts: this.#mounts, configMaps: this.#configMaps };
     const whole = buildSnapshot({ root: this.root, ledger: this.#ledger, ...surroundings, sequence });
-    this.#snapshot = withEnvironments(withoutSharedFiles(whole), this.#available, this.#selected);
+    const excluded = this.#exclusion && { exclusion: this.#exclusion };
+    this.#snapshot = withEnvironments(withoutSharedFiles({ ...whole, ...excluded }), this.#available, this.#selected);
     return this.#snapshot;
   }
 }

@@ -4,7 +4,7 @@ import { buildProblem, contentDigest, loadText, MAX_FILE_BYTES } from "../../man
 import { isDescriptorPath } from "./file-rules.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
 import { loadTree } from "./package-tree.ts";
-import type { ScannedFile } from "./scan.ts";
+import type { ScannedFile } from "./scan-result.ts";
 import type { TimeLimit } from "./time-limit.ts";
 
 /** The retry delay for a file that could not be read, and the longer delay for a file that took too long to parse. */

@@ -2,6 +2,7 @@ import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
 import { packageNeedsPrograms } from "../packages/needs-programs.ts";
 import { withSharedFiles } from "../packages/shared-files.ts";
+import { IGNORE_FILE, isExcluded, readPatterns } from "./exclusion.ts";
 import {
   configMapsAmong,
   DESCRIPTOR_FILE,
@@ -12,55 +13,8 @@ import {
   ruleFor,
 } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
-import { type ScannedTree, scanTree, statOfTree } from "./package-tree.ts";
-
-/** A manifest file, or an unreadable path that may contain manifests. */
-export type ScannedFile =
-  | {
-      readonly kind: "file";
-      /** The path relative to the root, with `/` as the separator. */
-      readonly path: string;
-      /** The path to open. Symlinks are resolved once per scan. */
-      readonly readPath: string;
-      readonly identity: string;
-      readonly size: number;
-      readonly changedMs: number;
-      readonly warning: string | undefined;
-      /** Present if the entry stands for all files of a package; its path then ends with a slash. */
-      readonly tree?: ScannedTree & { readonly isRendered: boolean };
-    }
-  | {
-      readonly kind: "unreadable";
-      readonly path: string;
-      /** The system error code, or the file type if it is not a regular file. */
-      readonly identity: string;
-      readonly message: string;
-    };
-
-/** A directory to watch. */
-export interface WatchTarget {
-  readonly inode: string;
-  readonly changedMs: number;
-  /** The names of the directory entries to watch; undefined to watch all entries. */
-  readonly names: ReadonlySet<string> | undefined;
-}
-
-/** The files under a root at one point in time. */
-export interface ScanResult {
-  readonly state: SnapshotState;
-  readonly files: ReadonlyMap<string, ScannedFile>;
-  readonly ignored: readonly IgnoredFile[];
-  /** The directories to watch, keyed by absolute real path. */
-  readonly watchTargets: ReadonlyMap<string, WatchTarget>;
-  /** The folders that are mount points, except empty sub-folders. Paths are relative to the root, which is "". */
-  readonly mounts: ReadonlySet<string>;
-  /** The names of the folders in `_environments`, sorted. Undefined if `_environments` does not exist. */
-  readonly environments?: readonly string[] | undefined;
-  /** If the root is a mounted volume: the ConfigMaps that it was built from, as `NAMESPACE/NAME`. */
-  readonly configMaps?: readonly string[] | undefined;
-  /** True if an entry disappeared during the scan. The caller should then scan again soon. */
-  readonly hasRaced: boolean;
-}
+import { scanTree, statOfTree } from "./package-tree.ts";
+import type { ScannedFile, ScanResult, WatchTarget } from "./scan-result.ts";
 
 /**
  * Lists and stats everything under `root`, following symlinks. Reads only descriptors and kustomizations. A file
@@ -105,6 +59,7 @@ class Scan {
   #links: PendingLink[] = [];
   #environments: readonly string[] | undefined;
   #configMaps: readonly string[] | undefined;
+  #exclusion: { readonly patterns: string; readonly paths: string[] } | undefined;
   #hasRaced = false;
 
   constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [], boundary }: ScanScope) {
@@ -122,6 +77,7 @@ class Scan {
       state,
       files: this.#files,
       ignored: this.#ignored,
+      exclusion: this.#exclusion,
       watchTargets: this.#targets,
       mounts: this.#mounts,
       environments: this.#environments,
@@ -138,8 +94,10 @@ class Scan {
       if (stat.kind !== "directory") return missing("ENOTDIR", `it is ${stat.what}, not a directory`);
       const real = this.#fileSystem.realPath(this.#root);
       this.#boundary = this.#fileSystem.realPath(this.#boundary);
-      const entries = this.#fileSystem.list(real);
-      this.#configMaps = configMapsAmong(entries.map(({ name }) => name));
+      const all = this.#fileSystem.list(real);
+      this.#configMaps = configMapsAmong(all.map(({ name }) => name));
+      const entries = this.#role === "overrides" ? all : all.filter(({ name }) => name !== IGNORE_FILE);
+      if (entries.length < all.length) this.#exclusion = { patterns: readPatterns(this.#fileSystem, real), paths: [] };
       this.#walk({ real, path: "", stat, entries });
       this.#followLinks();
       return { kind: "read" };
@@ -195,13 +153,27 @@ class Scan {
     }
     const dataDirectory = isVolume ? this.#resolve(join(real, "..data")) : undefined;
     const visited = listsEnvironments ? this.#selectedAmong(real, entries) : this.#outsideTree(directory, entries);
-    for (const entry of visited) {
+    for (const entry of this.#notExcluded(directory, visited)) {
       // Concatenate paths instead of calling `join`, which is too slow to run for every entry every few seconds.
       const place = { real: `${real}/${entry.name}`, path: path === "" ? entry.name : `${path}/${entry.name}` };
       if (entry.kind === "directory") this.#visitDirectory(entry.name, place);
       else if (entry.kind === "link") this.#visitLink(entry.name, place, dataDirectory);
       else this.#visitFile(entry.name, place);
     }
+  }
+
+  /** A package names its own files, and an override that is left out would change objects without a confirmation. */
+  #notExcluded({ real, path }: Place, entries: readonly DirectoryEntry[]): readonly DirectoryEntry[] {
+    const exclusion = this.#exclusion;
+    const prefix = path === "" ? "" : `${path}/`;
+    if (exclusion === undefined || this.#packages.some((folder) => prefix.startsWith(folder))) return entries;
+    return entries.filter(({ name, kind }) => {
+      const isFolder = kind === "directory" || (kind === "link" && this.#isFolder(`${real}/${name}`));
+      const own = prefix + name + (isFolder ? "/" : "");
+      if (name.startsWith("..") || isEnvironmentPath(own) || !isExcluded(exclusion.patterns, own)) return true;
+      exclusion.paths.push(own);
+      return false;
+    });
   }
 
   /**

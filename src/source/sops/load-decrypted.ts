@@ -4,7 +4,7 @@ import { maskText } from "../../object/index.ts";
 import type { FileSystem } from "../directory/file-system.ts";
 import { type LoadedFile, type LoadOptions, loadFile } from "../directory/load-file.ts";
 import { isTree, type PackageFile } from "../directory/package-tree.ts";
-import type { ScannedFile } from "../directory/scan.ts";
+import type { ScannedFile } from "../directory/scan-result.ts";
 import { contentOf, type Format, mayBeEncrypted, splitCiphertext } from "./ciphertext.ts";
 import { describeCiphertext } from "./hidden-ciphertext.ts";
 import type { Plaintext, Use } from "./plaintext.ts";

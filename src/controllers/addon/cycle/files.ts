@@ -74,6 +74,7 @@ export class FilesBuilder {
       source: this.#ports.source,
       mounts: faults.mounts,
       suspects: faults.suspects,
+      excludesAccepted: faults.excludesAccepted,
       isEmptyMeant: addons.input.isEmptyMeant,
       declaresNothing: offers.size > 0 && reading.offered.objects.size + reading.packages.size === 0,
       addons: offers,

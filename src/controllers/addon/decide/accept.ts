@@ -51,8 +51,9 @@ export function settle(draft: Draft): void {
     if (source === undefined && next !== undefined) draft.editAddon(name, () => ({ next: undefined }));
 }
 
-function doubtOf(state: State, { source, digest }: Files, generation: number): State["doubt"] {
+function doubtOf(state: State, { source, digest, excludesAccepted }: Files, generation: number): State["doubt"] {
   if ((state.source ?? source) !== source) return { generation, cause: "other source" };
+  if (excludesAccepted === true) return { generation, cause: "excluded" };
   return state.isEmptied === true && digest !== state.digest ? { generation, cause: "was empty" } : state.doubt;
 }
 

@@ -27,7 +27,9 @@ export interface State {
   /** A leader has found its source missing or empty since it was accepted. */
   readonly isEmptied?: boolean | undefined;
   /** The removals up to this generation need a confirmation, because the source was empty before it, or another one. */
-  readonly doubt?: { readonly generation: number; readonly cause: "was empty" | "other source" } | undefined;
+  readonly doubt?:
+    | { readonly generation: number; readonly cause: "was empty" | "other source" | "excluded" }
+    | undefined;
   /** The last generation that stayed unchanged for `--prune-settle`. All later ones form one change. */
   readonly settled: number;
   /** Increases when active versions change. */

@@ -165,7 +165,8 @@ export class Wording {
     const { situation } = this.#survey;
     const { doubt, source } = situation.state;
     if (situation.leader.files?.isMissing === true) return "the directory is missing: restore it";
-    if (isEmptied(situation) || doubt?.cause !== "other source") return WAS_EMPTY;
+    if (isEmptied(situation) || doubt === undefined || doubt.cause === "was empty") return WAS_EMPTY;
+    if (doubt.cause === "excluded") return "a pattern in .keelsonignore may only hide it: if so, correct the pattern";
     return `it may have been applied from another source (path, --source or default namespace), and ${source} does not declare it`;
   }
 }

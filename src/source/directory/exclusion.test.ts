@@ -1,0 +1,51 @@
+import { spawnSync } from "node:child_process";
+import fc from "fast-check";
+import { expect, it } from "vitest";
+import { folderOf, writeFiles } from "../../render/packages.case.ts";
+import { LACKS_GIT } from "../git/repository.case.ts";
+import { nodeFileSystem } from "./file-system.ts";
+import { scanDirectory } from "./scan.ts";
+
+const FILES = ["a.yaml", "B.yaml", "a b.yaml", "x/a.yaml", "x/y/a.yaml", "x/y/c.json", "y/x/c.json", ".h/a.yaml"];
+const PARTS = ["a.yaml", "b.yaml", "x", "y", "*", "**", "*.yaml", "?.json", "[a-c]*", ".h", "a\\ b.yaml"];
+
+const pattern = fc
+  .tuple(
+    fc.constantFrom("", "", "!", "#"),
+    fc.constantFrom("", "/"),
+    fc.array(fc.constantFrom(...PARTS), { minLength: 1, maxLength: 2 }),
+    fc.constantFrom("", "", "/", " "),
+  )
+  .map(([sign, anchor, parts, end]) => sign + anchor + parts.join("/") + end);
+
+it.skipIf(LACKS_GIT)("excludes the files that Git ignores with the same patterns", () => {
+  const root = folderOf(Object.fromEntries(FILES.map((path) => [path, ""])));
+  const git = (...args: string[]) => spawnSync("git", args, { cwd: root, encoding: "utf8" }).stdout;
+  git("init", "-q");
+  const property = fc.property(fc.array(pattern, { maxLength: 4 }), (patterns) => {
+    writeFiles(root, { ".keelsonignore": patterns.join("\n") });
+    const kept = git("ls-files", "-z", "--others", "--exclude-from=.keelsonignore").split("\0");
+
+    expect([...scanDirectory(nodeFileSystem, root).files.keys()].sort()).toEqual(
+      FILES.filter((path) => kept.includes(path)).sort(),
+    );
+  });
+  fc.assert(property, { numRuns: 60 });
+});
+
+it.each([
+  ["CRLF and a byte order mark", Buffer.from("\ufeffa.yaml\r\nx/\r\n")],
+  ["UTF-16", Buffer.from("\ufeffa.yaml\r\nx/", "utf16le")],
+])("reads patterns that were saved with %s", (_, bytes) => {
+  const root = folderOf({ "a.yaml": "", "b.yaml": "", "x/c.yaml": "", ".keelsonignore": bytes });
+
+  expect([...scanDirectory(nodeFileSystem, root).files.keys()]).toEqual(["b.yaml"]);
+});
+
+it("leaves the overrides of an environment in force", () => {
+  const root = folderOf({ "a.yaml": "", "_environments/prod/a.yaml": "", ".keelsonignore": "*" });
+
+  const { files } = scanDirectory(nodeFileSystem, root, { environments: "all" });
+
+  expect([...files.keys()]).toEqual(["_environments/prod/a.yaml"]);
+});

@@ -1,0 +1,41 @@
+// The patterns that exclude files and folders from an add-on directory.
+
+import ignore from "ignore";
+import { MAX_FILE_BYTES } from "../../manifest/index.ts";
+import { memoizeByText } from "../../object/index.ts";
+import { textOf } from "../text-of.ts";
+import { FileError, type FileSystem } from "./file-system.ts";
+
+/** The file with Git's ignore patterns, in the root of an add-on directory. */
+export const IGNORE_FILE = ".keelsonignore";
+
+const MAX_CACHED_CHARACTERS = 64 * 1024;
+
+const matcherOf = memoizeByText(
+  (patterns) => ignore({ ignorecase: false, allowRelativePaths: true }).add(patterns),
+  MAX_CACHED_CHARACTERS,
+);
+
+/** Whether the patterns exclude a path that is relative to the root. The path of a folder ends with a slash. */
+export function isExcluded(patterns: string, path: string): boolean {
+  return path !== "" && matcherOf(patterns).ignores(path);
+}
+
+/**
+ * Reads the patterns of a root that has them.
+ *
+ * @throws FileError if they cannot be read. Without them, a scan would find files that must not be applied.
+ */
+export function readPatterns(fileSystem: FileSystem, root: string): string {
+  try {
+    const { bytes } = fileSystem.read(`${root}/${IGNORE_FILE}`, MAX_FILE_BYTES);
+    if (bytes.length > MAX_FILE_BYTES) throw new FileError("EFBIG", "it is too large");
+    const text = textOf(bytes);
+    const conflict = text.split("\n").findIndex((line) => line.startsWith("<<<<<<< "));
+    if (conflict >= 0) throw new FileError("EINVAL", `line ${conflict + 1} has a merge conflict`);
+    return text;
+  } catch (error) {
+    if (!(error instanceof FileError)) throw error;
+    throw new FileError("EINVAL", `its ${IGNORE_FILE} cannot be read (${error.message}): correct or remove that file`);
+  }
+}
