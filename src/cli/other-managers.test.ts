@@ -1,3 +1,4 @@
+import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { type Files, labelled, writeFiles } from "../operations/files.case.ts";
 import { chartOf, inFolder, LACKS_PROGRAMS, PROGRAMS } from "../render/packages.case.ts";
@@ -121,6 +122,32 @@ describe.skipIf(LACKS_PROGRAMS)("an object that has another manager", () => {
     ]);
   });
 
+  it.each(Object.keys(TOOLS))("loses a field that the package drops after one more apply of a %s", async (name) => {
+    const { tool, said, write, apply } = await beside(name);
+    write(map("a", "v: x, old: x"));
+    await apply();
+    await tool.apply("a", { v: "x", old: "x", theirs: "x" });
+
+    write(map("a"));
+
+    expect((await said("plan DIR")).text).toContain("data.old");
+    await apply();
+    expect((await tool.read("a")).data).toEqual({ v: "x", theirs: "x" });
+  });
+
+  it("is orphaned without a Kustomization's labels, even if the package declares them", async () => {
+    const { tool, write, apply } = await beside("Kustomization");
+    const labels = "{team: a, kustomize.toolkit.fluxcd.io/name: site, kustomize.toolkit.fluxcd.io/namespace: default}";
+    const text = map("a").replace("name: a", `name: a\n  labels: ${labels}`);
+    write(text);
+    await apply();
+
+    write(text, "Unmanaged");
+    await apply();
+
+    expect((await tool.read("a")).metadata.labels).toEqual({ team: "a" });
+  });
+
   it("waits again if it has gone back to Flux", async () => {
     const { tool, write, apply } = await beside("Kustomization");
     write(map("a"));
@@ -168,6 +195,33 @@ describe.skipIf(LACKS_PROGRAMS)("an object that has another manager", () => {
     );
     await tool.put(stopped);
     expect((await said("plan DIR")).text).not.toContain("uninstall");
+  });
+
+  it("is a warning if a release has returned without a write to any object, as by Helm 3", async () => {
+    const { said, write, apply, create } = await beside("Kustomization", "chart: chart");
+    write(map("a"));
+    await apply();
+    const release = {
+      name: "site",
+      namespace: "default",
+      version: 1,
+      info: { status: "deployed" },
+      chart: { metadata: { name: "site", version: "1.0.0" } },
+      manifest: map("a"),
+    };
+
+    await create("/api/v1/namespaces/default/secrets", {
+      apiVersion: "v1",
+      kind: "Secret",
+      type: "helm.sh/release.v1",
+      metadata: {
+        name: "sh.helm.release.v1.site.v1",
+        labels: { owner: "helm", name: "site", version: "1", status: "deployed" },
+      },
+      data: { release: btoa(gzipSync(JSON.stringify(release)).toString("base64")) },
+    });
+
+    expect((await said("plan DIR")).text).toContain("Helm has a release default/site again");
   });
 
   it("is readable with what rbac prints: offline all kinds, and online those that are served", async () => {

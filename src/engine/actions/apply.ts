@@ -37,6 +37,7 @@ const MAX_ATTEMPTS = 4;
 /** Errors with which the server may reject our patch, other than a conflict. */
 const REFUSALS = ["Invalid", "Immutable", "BadRequest", "Forbidden"] as const;
 
+const TOOK_OVER = "took over the fields of its former field manager";
 const UNKNOWN_FIELDS =
   "it was restored without managedFields, and its manifest has changed since the backup: fields that only the earlier manifest had are not removed";
 
@@ -112,7 +113,7 @@ async function prepareOwnership(attempt: Attempt, { live, desired, reason }: App
   if (live.needsTakeover || hasMoved) await takeOver(attempt);
   if (!live.isTrackingReliable) await migrateVersions(attempt);
   if (reason.kind !== "changed") return;
-  if (live.hasInstaller === true)
+  if (live.hasInstaller === true || live.managerMarks !== undefined)
     await patchLive(attempt, (object) => soleOwnershipOf(object, attempt.cluster.identity, "change")?.patch);
   await giveUp(attempt);
 }
@@ -353,7 +354,7 @@ async function migrateOwners(
     return migration?.patch;
   });
   if (patched === undefined) return false;
-  attempt.remarks.push("took over the fields of its former field manager");
+  if (!attempt.remarks.includes(TOOK_OVER)) attempt.remarks.push(TOOK_OVER);
   await giveUp(attempt);
   return true;
 }

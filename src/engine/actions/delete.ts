@@ -3,6 +3,7 @@ import { describeRef, releasePatch, stringifyJson } from "../../object/index.ts"
 import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf, resourceOf, targetOf } from "../cluster.ts";
 import type { DeleteStep, ReleaseStep } from "../step.ts";
+import { returnToFlux } from "./hand-over.ts";
 
 const NOTHING: Pick<Executed, "remarks" | "warnings"> = { remarks: [], warnings: [] };
 
@@ -47,7 +48,7 @@ export async function releaseObject(cluster: Cluster, step: ReleaseStep, signal:
     };
     const patch = releasePatch(object, options);
     if (patch === undefined) return { outcome: "skipped", live: undefined, ...NOTHING };
-    const body = stringifyJson(patch);
+    const body = stringifyJson([...patch, ...(options.keepsDeclared && !isShared ? returnToFlux(object) : [])]);
     await client.patch(
       resource,
       targetOf(live.ref),

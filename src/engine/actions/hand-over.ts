@@ -15,6 +15,7 @@ import type { Cluster } from "../cluster.ts";
 
 /** A temporary name for their field managers. It is never written to the cluster. */
 const FORMER = "keelson-former-controller";
+const KUSTOMIZATION_LABELS = `/metadata/labels/${MARKING_KINDS.Kustomization.group}`;
 
 /** The options of {@link handOverOf}. */
 interface HandOver {
@@ -60,4 +61,13 @@ export function handOverOf(
     ...markRemovals(live, declared),
   ];
   return operations.length === 0 ? undefined : { patch: guardedPatch(live, operations), managedFields, orphaned };
+}
+
+/**
+ * The patch operations that remove a Kustomization's labels from an object that a package leaves to others. It has them if
+ * the manifest declares them, or Flux has applied it once more. Flux skips an object that it would not change, so it would
+ * never own the fields again, and could remove none.
+ */
+export function returnToFlux(live: KubeObject): readonly JsonPatchOperation[] {
+  return markRemovals(live).filter(({ path }) => path.startsWith(KUSTOMIZATION_LABELS));
 }

@@ -3,11 +3,14 @@ import {
   becomeSoleOwner,
   CLIENT_SIDE_MANAGERS,
   entryOf,
+  isControllerOf,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
   type ManagedFieldsEntry,
   type ManagersMigration,
+  managerMarksOf,
   ownsField,
+  PACKAGE_LABEL,
   takeOver,
 } from "../../object/index.ts";
 import type { ObjectIdentity } from "../set.ts";
@@ -66,7 +69,8 @@ const APPLIED_PATH = ["metadata", "annotations", APPLIED_ANNOTATION];
  * Computes the managedFields change that makes Keelson the only owner of the fields that it applied.
  * - `adoption`: takes the fields from every manager, except those of other Keelson sets.
  * - `change`: after a manifest change, takes them only from installers (see {@link hasInstaller}). An installer may still
- *   own fields if an older Keelson release adopted the object.
+ *   own fields if an older Keelson release adopted the object. A package also takes them from Flux and Argo CD, which may
+ *   have applied the object once more after its take-over.
  *
  * Returns undefined if Keelson replaces another program (`identity.predecessors`). {@link takeoverOf} handles that case.
  */
@@ -77,10 +81,13 @@ export function soleOwnershipOf(
 ): ManagersMigration | undefined {
   if (identity.predecessors !== undefined) return undefined;
   const installers = new Set(live.metadata.managedFields?.filter(isOfInstaller).map(({ manager }) => manager));
+  const marks = live.metadata.labels?.[PACKAGE_LABEL] === undefined ? [] : (managerMarksOf(live) ?? []);
+  const isFormer = (name: string): boolean =>
+    installers.has(name) || marks.some(({ kind }) => isControllerOf(kind, name));
   return becomeSoleOwner(live, {
     manager: identity.manager,
     classLabels: identity.classLabels(live.metadata.labels ?? {}),
-    takesFrom: (name) => (at === "adoption" ? identity.isOtherSet?.(name) !== true : installers.has(name)),
+    takesFrom: (name) => (at === "adoption" ? identity.isOtherSet?.(name) !== true : isFormer(name)),
     mayBeActive: (name) => at === "change" || !INSTALLERS.has(name),
   });
 }

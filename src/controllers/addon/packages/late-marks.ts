@@ -3,18 +3,11 @@
 
 import type { ObjectRow } from "../../../engine/index.ts";
 import { treeOf } from "../../../manifest/index.ts";
-import {
-  becomeSoleOwner,
-  guardedPatch,
-  isControllerOf,
-  managerMarksOf,
-  markRemovals,
-  stringifyJson,
-} from "../../../object/index.ts";
+import { guardedPatch, isControllerOf, managerMarksOf, markRemovals, stringifyJson } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 
 /**
- * Removes the marks of a manager that has stopped, and its share in the fields that Keelson applies. Changes no other value,
+ * Removes the marks of a manager that has stopped, and its managedFields entries. Changes no other value,
  * so it restarts nothing. Leaves an object alone whose manifest has the marks.
  */
 export async function takeFromStopped(
@@ -28,14 +21,15 @@ export async function takeFromStopped(
   const marks = managerMarksOf(live) ?? [];
   // Only the managers of the record's marks were checked.
   if (stringifyJson(marks) !== stringifyJson(record.managerMarks ?? [])) return;
-  const owners = becomeSoleOwner(live, {
-    manager,
-    classLabels: [],
-    takesFrom: (name) => marks.some(({ kind }) => isControllerOf(kind, name)),
-    mayBeActive: () => false,
-  });
+  const entries = live.metadata.managedFields ?? [];
+  // Flux also owns empty fields, such as `resources: {}`. An entry with only those would still hold the object's prune.
+  const others = entries.filter(
+    (entry) => entry.subresource || !marks.some(({ kind }) => isControllerOf(kind, entry.manager)),
+  );
   const operations = [
-    ...(owners ? [{ op: "replace", path: "/metadata/managedFields", value: owners.managedFields } as const] : []),
+    ...(others.length < entries.length
+      ? [{ op: "replace", path: "/metadata/managedFields", value: others } as const]
+      : []),
     ...markRemovals(live, declared),
   ];
   if (operations.length === 0) return;

@@ -6,12 +6,10 @@ import type { Term } from "../../../runtime/index.ts";
 import { takeFromStopped } from "./late-marks.ts";
 import {
   describeManager,
-  MANAGER_KINDS,
   type Marked,
   type OtherManager,
   otherManagersOf,
   type Reading,
-  servesAny,
   stepsToStop,
 } from "./other-managers.ts";
 import type { PackagesPorts } from "./ports.ts";
@@ -21,7 +19,7 @@ import { activeRender } from "./stored-render.ts";
 
 /** The managers are not watched, so the leader reads them again after this time. */
 const RECHECK_MS = 60_000;
-/** The same, if there is neither a mark nor a warning, and only Flux or k3s is installed. */
+/** The same, if there is neither a mark nor a warning. A release can return without a write to any of its objects. */
 const QUIET_RECHECK_MS = 600_000;
 
 /** What the watch cache and the state give reason to check. */
@@ -29,7 +27,7 @@ interface Suspects {
   /** By add-on. */
   readonly marked: ReadonlyMap<string, readonly Marked[]>;
   readonly charts: readonly RunningChart[];
-  /** The charts that have an object with marks, or one that Helm or a similar tool has written. */
+  /** The charts that have an object with marks, or one that Helm or a similar tool has written. They are checked at once. */
   readonly touched: readonly string[];
   /** The keys of the marked objects that belong to a package and are in sync. */
   readonly inSync: readonly string[];
@@ -40,7 +38,7 @@ interface Findings {
   readonly managers: readonly OtherManager[];
 }
 
-/** The warnings of `plan` and `status`. Sends no request unless an object has marks, or Flux or k3s could install a chart. */
+/** The warnings of `plan` and `status`. Sends no request unless an object has marks, or a chart runs. */
 export class ManagerWarnings {
   readonly #ports: PackagesPorts;
   /** The objects whose late marks were removed. A manager in another cluster would restore them forever, so once is all. */
@@ -73,9 +71,7 @@ export class ManagerWarnings {
 
   /** For a plan: the warnings as they are now. */
   async read(signal: AbortSignal): Promise<readonly AddonWarning[]> {
-    const reading = { client: this.#ports.client, signal };
-    const suspects = this.#suspects();
-    return (await find(suspects, await this.#chartsToCheck(suspects, reading), reading)).warnings;
+    return (await find(this.#suspects(), { client: this.#ports.client, signal })).warnings;
   }
 
   /** Updates {@link current} in the background, if the suspects have changed or a check is due. */
@@ -86,7 +82,7 @@ export class ManagerWarnings {
     if (id === this.#checked && this.#ports.clock.monotonic() < this.#dueAt) return;
     this.#checked = id;
     this.#isRunning = true;
-    this.#isReading = suspects.marked.size + suspects.touched.length > 0;
+    this.#isReading = suspects.marked.size + suspects.charts.length > 0;
     void this.#check(suspects, term)
       // The engine reports an API server that does not respond. The last warnings stay until the next check.
       .catch(() => this.#checkAgainIn(RECHECK_MS))
@@ -100,12 +96,10 @@ export class ManagerWarnings {
   }
 
   async #check(suspects: Suspects, term: Term): Promise<void> {
-    const charts = await this.#chartsToCheck(suspects, term);
-    this.#isReading ||= charts.length > 0;
-    const { warnings, managers } = await find(suspects, charts, term);
+    const { warnings, managers } = await find(suspects, term);
     this.#isReading ||= !equalJson(warnings, this.#current);
     this.#current = warnings;
-    const quietMs = charts.length > 0 ? QUIET_RECHECK_MS : Number.POSITIVE_INFINITY;
+    const quietMs = suspects.charts.length > 0 ? QUIET_RECHECK_MS : Number.POSITIVE_INFINITY;
     this.#checkAgainIn(suspects.marked.size + warnings.length > 0 ? RECHECK_MS : quietMs);
     // `apply` writes only what its plan has shown.
     if (this.#ports.isSinglePass) return;
@@ -131,12 +125,6 @@ export class ManagerWarnings {
           !engine.isAddonPaused(view.state.inventory.get(key)?.addon ?? ""),
       )
       .flatMap((key) => engine.object(key) ?? []);
-  }
-
-  async #chartsToCheck({ charts, touched }: Suspects, reading: Reading): Promise<readonly RunningChart[]> {
-    const { HelmRelease, HelmChart } = MANAGER_KINDS;
-    if (charts.length === 0 || (await servesAny([HelmRelease, HelmChart], reading))) return charts;
-    return charts.filter(({ addon }) => touched.includes(addon) || this.#current.some(([name]) => name === addon));
   }
 
   #suspects(): Suspects {
@@ -166,7 +154,7 @@ export class ManagerWarnings {
   }
 }
 
-async function find({ marked }: Suspects, charts: readonly RunningChart[], reading: Reading): Promise<Findings> {
+async function find({ marked, charts }: Suspects, reading: Reading): Promise<Findings> {
   const managers = await otherManagersOf([...marked.values()].flat(), reading);
   const ofObjects = [...marked].flatMap(([addon, own]) => {
     const keys = new Set(own.map(({ ref }) => refKey(ref)));
