@@ -45,6 +45,11 @@ export function valueAt(values: unknown, keys: Keys): unknown {
   return keys.reduce(fieldOf, values);
 }
 
+/** Whether a default leaves its keys to the user. */
+export function isFreeForm(value: unknown): boolean {
+  return !isJsonObject(value) || Object.keys(value).length === 0;
+}
+
 /** Whether `keys` is `start`, or a path below it. */
 export function startsWith(keys: Keys, start: Keys): boolean {
   return start.every((key, at) => keys[at] === key);

@@ -8,7 +8,11 @@ const LOOKUP = '(lookup "v1" "Secret" "a" "b")';
 function isHidden(texts: readonly string[], values = {}): boolean {
   const files = texts.map((text, at) => [`templates/${at}.yaml`, Buffer.from(text.replaceAll("|", "\n"))] as const);
   const actions = actionsOf(new Map(files), [values]);
-  return hiddenReads(actions, { sources: /\blookup\b/, scopes: [[], ["sub"]] })(["sub", "a", "b"]);
+  return hiddenReads(
+    actions,
+    { code: /\blookup\b/, varies: true },
+    { scopes: [[], ["sub"]], defaults: { sub: { a: { c: 1 } } } },
+  )(["sub", "a", "b"]);
 }
 
 it.each([
@@ -25,6 +29,9 @@ it.each([
   [`{{ if ${LOOKUP} }}|{{ toYaml $.Values }}|{{ end }}`],
   [`{{ if ${LOOKUP} }}|{{ "}} {{ end }}" }}{{/* {{ end }} */}}|{{ .Values.a.b }}|{{ end }}`],
   [`{{ ${LOOKUP} -}}|{{ .Values.a.b }}`],
+  [`{{ define "pod" }}{{ ${LOOKUP} }}|{{ .Values.a.b }}{{ end }}`, '{{ b64enc (include "pod" .) }}'],
+  [`{{ if hasKey .Values.a "b" }}|{{ ${LOOKUP} }}|{{ end }}`],
+  [`{{ $v := .Values }}|{{ if ${LOOKUP} }}|{{ $v.a.b }}|{{ end }}`],
 ])("finds the read in %s", (...texts) => {
   expect(isHidden(texts)).toBe(true);
 });
@@ -39,6 +46,8 @@ it.each([
   ['{{/* lookup */}}{{ "lookup" }} lookup {{ .Values.a.b }}'],
   [`{{ $s := ${LOOKUP} }}`, "{{ $s := 1 }}|{{ if $s }}|{{ .Values.a.b }}|{{ end }}"],
   [`{{ ${LOOKUP} }}|{{ .Values.a.b }}`, '{{ include (print $.Template.BasePath "/0.yaml") . }}'],
+  [`{{ if and .Values.a (hasKey .Values "a") }}|{{ ${LOOKUP} }}|{{ index .Values "a" "c" }}|{{ end }}`],
+  [`{{ define "pod" }}{{ ${LOOKUP} }}|{{ .Values.a.b }}{{ end }}`, '{{ include "pod" . }}'],
 ])("finds no read in %s", (...texts) => {
   expect(isHidden(texts)).toBe(false);
 });

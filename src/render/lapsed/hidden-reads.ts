@@ -2,46 +2,47 @@
 // in a generated field, such as a certificate's host name. This file finds such uses in the templates' text. If in doubt, it
 // counts a value as used. Pure.
 
-import { type Keys, startsWith } from "./chart-keys.ts";
+import type { ChartKeys, Keys } from "./chart-keys.ts";
 import { type Action, isOutputFile, TPL } from "./template-actions.ts";
+import { valueReads } from "./value-reads.ts";
 
 const ASSIGNMENT = /^\s*(?:(?:else\s+)?(?:if|with|range)\s+)?(\$\w+(?:\s*,\s*\$\w+)?)\s*:?=/;
 /** Matches a call that changes a map in place, and captures the variable that has the map. */
 const CHANGE = /\b(?:set|unset|merge|mergeOverwrite|mustMerge|mustMergeOverwrite)[\s(]+(?:(?:index|get)\s+)?(\$\w+)/g;
 /** Matches a `set` on the context, which all templates share, and captures the field. */
 const SHARED_FIELD = /\bset\s+(?:\$\w*)?(?:\.[\w.]*|(?<=\$))\s+"(\w+)"/g;
-const ALL_VALUES =
-  /\b(?:to[A-Z]\w+|range(?:\s+\$\w+(?:\s*,\s*\$\w+)?\s*:=)?)[\s(]+\$?\w*\.Values(?![.\w])|\.Values\s*\|\s*to[A-Z]/;
+/** Matches an action that only writes out a named template, line by line. A read in that template stays visible. */
+const PLAIN_CALL = /^\s*(?:include|template)\s+""\s+[$.\w]+(?:\s*\|\s*(?:n?indent\s+\d+|trim|fromYaml|toYaml))*\s*$/;
 
-/**
- * Returns a test for whether a value may be read together with a source: in the same expression, under a condition on it,
- * or on the same line of the output.
- *
- * @param sources matches the code of the actions whose result is not known
- * @param scopes the paths under which the chart and its subcharts get their values
- */
-export function hiddenReads(
-  actions: readonly Action[],
-  { sources, scopes }: { readonly sources: RegExp; readonly scopes: readonly Keys[] },
-): (keys: Keys) => boolean {
-  const flow = new Flow(actions);
-  const seeds = actions.filter(({ code }) => sources.test(code));
-  const dependent = closure(seeds, (action) => flow.dependentsOf(action));
-  const neighbours = [...new Set([...dependent].map(({ line }) => line))].flat();
-  const text = [...closure(neighbours, (action) => flow.inputsOf(action))].map((each) => each.text).join("\n");
-  if (ALL_VALUES.test(text)) return () => true;
-  const written = new Set([...text.matchAll(/\bValues\b(?:\.AsMap)?((?:\.\w+)*)/g)].map(([, path = ""]) => path));
-  const paths = [...written].map((path) => path.split(".").slice(1));
-  // `.Values` alone is passed on or indexed, so a key may be named anywhere.
-  const isRead = (keys: Keys, path: Keys): boolean =>
-    path.length === 0 ? hasWord(text, keys[0] ?? "") : startsWith(keys, path) || startsWith(path, keys);
-  return (keys) =>
-    scopes.some((scope) => startsWith(keys, scope) && paths.some((path) => isRead(keys.slice(scope.length), path)));
+/** The actions whose result is not known. */
+export interface Sources {
+  /** Matches their code. */
+  readonly code: RegExp;
+  /** Set if the result differs between renders, so that nothing else on its line of the output can be compared. */
+  readonly varies?: boolean;
 }
 
-/** Whether a text has this key, other than as a part of a longer name. */
-export function hasWord(text: string, key: string): boolean {
-  return new RegExp(`(?<!\\w)${key.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")}(?!\\w)`).test(text);
+/** Returns a test for whether a value may be read together with a source: in the same expression, or under a condition on it. */
+export function hiddenReads(actions: readonly Action[], sources: Sources, chart: ChartKeys): (keys: Keys) => boolean {
+  return valueReads([...involvedWith(actions, sources)], chart);
+}
+
+/** The actions that depend on a source, and those from which they get their input. */
+function involvedWith(actions: readonly Action[], { code, varies = false }: Sources): ReadonlySet<Action> {
+  const flow = new Flow(actions);
+  const seeds = actions.filter((action) => code.test(action.code));
+  const dependent = closure(seeds, (action) => flow.dependentsOf(action));
+  const written = new Set([...dependent].flatMap(writtenBy));
+  const isPlain = (action: Action): boolean =>
+    dependent.has(action) &&
+    PLAIN_CALL.test(action.code) &&
+    !code.test(action.code) &&
+    !action.guards.some((guard) => dependent.has(guard)) &&
+    !dataOf(action).some((name) => written.has(name));
+  const lines = varies ? [...dependent].filter((action) => !ASSIGNMENT.test(action.code)).map(({ line }) => line) : [];
+  const direct = [...new Set([...dependent, ...[...new Set(lines)].flat()])];
+  const start = direct.flatMap((action) => (isPlain(action) ? flow.inputsOf(action, false) : [action]));
+  return new Set([...direct, ...closure(start, (action) => flow.inputsOf(action, true))]);
 }
 
 function closure(start: readonly Action[], next: (action: Action) => readonly Action[]): ReadonlySet<Action> {
@@ -62,7 +63,7 @@ class Flow {
     this.#templates = new Set(actions.map(({ template }) => template));
     this.#files = [...this.#templates].filter((name) => name.includes("templates/"));
     for (const action of actions) {
-      for (const name of this.#readBy(action)) append(this.#readers, name, action);
+      for (const name of [...dataOf(action), ...this.#calledBy(action)]) append(this.#readers, name, action);
       for (const name of writtenBy(action)) append(this.#writers, name, action);
       for (const guard of action.guards) append(this.#guarded, guard, action);
     }
@@ -76,21 +77,25 @@ class Flow {
   }
 
   /** The actions on which this one's result may depend. Each writer of a name is returned only once. */
-  inputsOf(action: Action): readonly Action[] {
-    return [...this.#readBy(action).flatMap((name) => take(this.#writers, name)), ...action.guards];
+  inputsOf(action: Action, withCalls: boolean): readonly Action[] {
+    const names = [...dataOf(action), ...(withCalls ? this.#calledBy(action) : [])];
+    return [...names.flatMap((name) => take(this.#writers, name)), ...action.guards];
   }
 
-  #readBy({ code, literals, template }: Action): readonly string[] {
-    const variables = code.replace(ASSIGNMENT, "").match(/\$\w+/g) ?? [];
+  #calledBy({ code, literals }: Action): readonly string[] {
     const called = /\b(?:include|template|block)\b/.test(code) ? literals : [];
     return [
-      ...variables.map((name) => `${template} ${name}`),
-      ...(code.match(/\.\w+/g) ?? []),
       ...called.filter((name) => this.#templates.has(name)),
       ...called.flatMap((end) => (end.includes(".") ? this.#files.filter((file) => file.endsWith(end)) : [])),
       ...(/\btpl\b/.test(code) ? [TPL] : []),
     ];
   }
+}
+
+/** The variables and fields that an action reads. */
+function dataOf({ code, template }: Action): readonly string[] {
+  const variables = code.replace(ASSIGNMENT, "").match(/\$\w+/g) ?? [];
+  return [...variables.map((name) => `${template} ${name}`), ...(code.match(/\.\w+/g) ?? [])];
 }
 
 function writtenBy({ text, code, template }: Action): readonly string[] {

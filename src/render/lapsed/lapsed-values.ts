@@ -14,12 +14,13 @@ import { GENERATORS } from "../chart-text.ts";
 import { inMemory } from "../decrypted.ts";
 import { type ChartContext, loadChart } from "../helm.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "../workspace.ts";
-import { type ChartKeys, chartKeys, type Keys, startsWith, valueAt } from "./chart-keys.ts";
-import { hasWord, hiddenReads } from "./hidden-reads.ts";
+import { type ChartKeys, chartKeys, isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
+import { hiddenReads, type Sources } from "./hidden-reads.ts";
 import { bisect, unshownKeys } from "./search.ts";
-import { isFreeForm, similarKey } from "./similar-key.ts";
+import { similarKey } from "./similar-key.ts";
 import { actionsOf } from "./template-actions.ts";
 import { type TrialChart, Trials } from "./trials.ts";
+import { hasWord } from "./value-reads.ts";
 
 /** A value without effect. A list counts as one value. */
 export interface LapsedValue {
@@ -88,15 +89,18 @@ async function search(
   context: CheckContext,
   workspace: Workspace,
 ): ReturnType<typeof bisect> {
-  const { files, values, defaults, scopes } = chart;
+  const { files, values, defaults } = chart;
   const actions = actionsOf(files, [defaults, values]);
   const text = actions.map((each) => each.text).join("\n");
-  const notHidden = (all: readonly Keys[], sources: RegExp): readonly Keys[] => {
-    const isHidden = hiddenReads(actions, { sources, scopes });
+  const notHidden = (all: readonly Keys[], sources: Sources): readonly Keys[] => {
+    const isHidden = hiddenReads(actions, sources, chart);
     return all.filter((keys) => !isHidden(keys));
   };
   const none = { lapsed: [], unchecked: [] };
-  const visible = notHidden(chart.unknown, unknownResults(context));
+  const visible = notHidden(notHidden(chart.unknown, { code: unknownResults(context) }), {
+    code: VARYING,
+    varies: true,
+  });
   if (visible.length === 0) return none;
 
   const mayVary = actions.some(({ code }) => VARYING.test(code));
@@ -109,7 +113,7 @@ async function search(
   for (const isUpgrade of wanted) if (await trials.renders(isUpgrade)) modes.push(isUpgrade);
   if (modes.length === 0) return none;
   // Some charts reject an upgrade unless `lookup` finds their passwords. Then only the text shows what an upgrade reads.
-  const candidates = modes.length < wanted.length ? notHidden(unshown, RELEASE_MODE) : unshown;
+  const candidates = modes.length < wanted.length ? notHidden(unshown, { code: RELEASE_MODE }) : unshown;
   return bisect({ trials, values, modes, isNamed: (keys) => hasWord(text, keys.at(-1) ?? "") }, candidates);
 }
 
@@ -117,7 +121,7 @@ async function search(
 function unknownResults({ client, kubeVersion, lacksValues }: CheckContext): RegExp {
   if (lacksValues === true) return /./;
   const capabilities = (client ?? kubeVersion) === undefined ? "Capabilities" : "Capabilities(?!\\.KubeVersion)";
-  return new RegExp(`(?<![\\w.$])lookup\\b|\\b${capabilities}|${VARYING.source}`);
+  return new RegExp(`(?<![\\w.$])lookup\\b|\\b${capabilities}`);
 }
 
 /** An entry covers the keys below it. It is written as in a warning, with plain dots, or as for `helm --set`. */

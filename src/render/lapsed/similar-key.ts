@@ -1,7 +1,7 @@
 // Guesses which of a chart's keys a user meant, or to which key the chart has moved a setting. Pure.
 
 import { editDistance, isJsonObject, type JsonObject } from "../../object/index.ts";
-import { type Keys, startsWith, valueAt } from "./chart-keys.ts";
+import { isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
 
 /** Words that say nothing about what a key sets. */
 const FILLERS = /^(?:count|name|list|number|num)$/;
@@ -27,11 +27,6 @@ export function similarKey(
   const [best] = ranked;
   const isClear = ranked.every(({ path, score }) => score !== best?.score || path.join() === best.path.join());
   return best !== undefined && isClear && isUsable(best.path) ? best.path : undefined;
-}
-
-/** Whether a default leaves its keys to the user. */
-export function isFreeForm(value: unknown): boolean {
-  return !isJsonObject(value) || Object.keys(value).length === 0;
 }
 
 /** Compares `path` with the whole of `keys`, and if `path` is a free-form map, with each start of `keys`. */
