@@ -101,6 +101,8 @@ export interface PlanReport {
   readonly desired: string;
   /** The planned changes and held prunes, one entry per object. Objects that are in sync are only counted. */
   readonly steps: readonly StepReport[];
+  /** The applies that change only `keelson.dev/masked`. They count as unchanged. Absent if there are none. */
+  readonly maskUpdates?: readonly StepReport[];
   /** The add-ons that are in the cluster but not in the source; absent if there are none. */
   readonly removedAddons?: readonly string[];
   /** The number of steps by action, plus the number of `unchanged` objects. */

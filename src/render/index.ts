@@ -19,6 +19,7 @@ export { type WholeNumber, wholeNumbersIn } from "./integers.ts";
 export { type CheckContext, checkValues, type LapsedValue, type ValuesCheck } from "./lapsed/lapsed-values.ts";
 export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
+export { isAllMaskedWarning } from "./masking-failure.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
 export type { RenderSettings } from "./workspace.ts";

@@ -56,6 +56,41 @@ describe.skipIf(LACKS_PROGRAMS)("a render for a cluster", { timeout: 60_000 }, (
     expect([trees.map((tree) => maskSecret(tree).data), warnings]).toEqual([[{ v: "***" }, { v: "visible" }], []]);
   });
 
+  it.each([
+    ["keeps the cluster's APIs and its other objects", '(lookup "v1" "Namespace" "" "default").metadata.name', ""],
+    [
+      "empties a list",
+      '"default"',
+      '{{ range (lookup "v1" "Secret" "" "").items }}{{ if ne (b64dec .data.v) "hidden" }}{{ fail "invalid" }}{{ end }}{{ end }}',
+    ],
+    [
+      "finds nothing if the chart needs the Secret in a cluster",
+      '"default"',
+      `{{ if and (lookup "v1" "Namespace" "" "default") (not ${SECRET}) }}{{ fail "missing" }}{{ end }}`,
+    ],
+  ])("after a rejected placeholder %s", async (_, open, check) => {
+    const apis =
+      '{{ if not (.Capabilities.APIVersions.Has "coordination.k8s.io/v1/Lease") }}{{ fail "no API" }}{{ end }}';
+    const value = `{{ with ${SECRET} }}{{ if ne (b64dec .data.v) "hidden" }}{{ fail "invalid" }}{{ end }}{{ .data.v }}{{ end }}`;
+
+    const { trees, warnings } = await rendered(
+      `${apis}${check}\n${configMap("a", value)}${configMap("b", `{{ ${open} }}`)}`,
+    );
+
+    expect([trees.map((tree) => maskSecret(tree).data), warnings]).toEqual([[{ v: "***" }, { v: "default" }], []]);
+  });
+
+  it("names the template that needs the real value, without quoting a placeholder", async () => {
+    const check = `{{ $v := ${SECRET} | dig "data" "v" "" | b64dec }}{{ if ne $v "hidden" }}{{ fail $v }}{{ end }}\n`;
+
+    const { trees, warnings } = await rendered(check + OPEN);
+
+    expect(trees.map((tree) => maskSecret(tree).data)).toEqual([{ v: "***" }]);
+    expect(warnings).toEqual([
+      expect.stringMatching(/^all values .* values: templates\/\w+\.yaml:1 rejects that text$/),
+    ]);
+  });
+
   it("masks a generated value outside a Secret, and adds nothing to the other objects", async () => {
     const secret = '---\n{apiVersion: v1, kind: Secret, metadata: {name: s}, stringData: {v: "{{ uuidv4 }}"}}\n';
 

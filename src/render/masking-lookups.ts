@@ -1,6 +1,7 @@
 // What a chart's `lookup` reads from a Secret is a secret input. So are the masked fields of any other object, because a
 // chart may keep a generated password in a ConfigMap.
 
+import { KeelsonError } from "../errors/index.ts";
 import {
   fieldOf,
   isJsonObject,
@@ -25,6 +26,23 @@ export function withLookupStandIns(body: string): string {
   const response = parseJson(body) as KubeObject;
   const objects = objectsOf(response).map((object) => (hasSecrets(object) ? standInObject(object) : object));
   return stringifyJson(isList(response) ? { ...response, items: objects } : objects[0]);
+}
+
+/**
+ * A response of the API server, as if the objects with secret values did not exist.
+ *
+ * @throws KeelsonError `NotFound` if it is one such object
+ */
+export function withoutLookupSecrets(body: string): string {
+  if (!hasLookupSecrets(body)) return body;
+  const response = parseJson(body) as KubeObject;
+  if (!isList(response)) return findNothing();
+  return stringifyJson({ ...response, items: objectsOf(response).filter((object) => !hasSecrets(object)) });
+}
+
+/** Answers a `lookup` as an empty cluster does. */
+export function findNothing(): never {
+  throw new KeelsonError("NotFound", "not found", { httpStatus: 404 });
 }
 
 function mayHaveSecrets(body: string): boolean {

@@ -43,15 +43,14 @@ import {
 import { unusedIntegers } from "./integers.ts";
 import { loadKustomizedCharts, renderKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
-import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
+import { allMaskedWarning, isAllMaskedWarning } from "./masking-failure.ts";
+import { findNothing, hasLookupSecrets, withLookupStandIns, withoutLookupSecrets } from "./masking-lookups.ts";
 import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
 import { withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 const MAX_MESSAGE = 1500;
-const ALL_MASKED =
-  "all values of its objects are masked, because it does not render with other text in place of its secret values";
 
 /** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
@@ -146,15 +145,20 @@ export class Renderer {
   ): Promise<T> {
     const values = confidentialValues(found);
     if (values.length === 0 && context.hasLookedUp !== true) return rendered;
-    const first = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
-    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find nothing.
-    const isRejected = typeof first === "string" && context.client !== undefined && context.hasLookedUp !== false;
-    const twin = isRejected ? await this.#twin(found, { ...context, client: undefined, isUpgrade: false }) : first;
+    let twin = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
+    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find no secret, or as a
+    // last resort nothing, as in a first installation. The chart still sees the cluster's version and APIs.
+    const mayLookUp = context.client !== undefined && context.hasLookedUp !== false;
+    if (typeof twin === "string" && mayLookUp) twin = await this.#twin(found, context, withoutLookupSecrets);
+    if (typeof twin === "string" && mayLookUp)
+      twin = await this.#twin(found, { ...context, isUpgrade: false }, findNothing);
     const twins = typeof twin === "string" ? [] : twin && [...twin.objects, ...twin.hooks];
-    const warnings = (rendered.warnings ?? []).map((text) => (text === ALL_MASKED ? text : maskText(text, values)));
+    const warnings = (rendered.warnings ?? []).map((text) =>
+      isAllMaskedWarning(text) ? text : maskText(text, values),
+    );
     return {
       ...withMaskedObjects(rendered, { values, twins }),
-      warnings: typeof twin === "string" ? [...new Set([...warnings, ALL_MASKED])] : warnings,
+      warnings: typeof twin === "string" ? [...new Set([...warnings, allMaskedWarning(twin)])] : warnings,
     };
   }
 
@@ -199,12 +203,16 @@ export class Renderer {
    * Also returns undefined if the package has no chart, kustomization or variables: patches only copy values verbatim, so
    * searching for the values is enough.
    */
-  async #twin(found: ValidPackage, context: MaskingContext): Promise<Rendered | string | undefined> {
+  async #twin(
+    found: ValidPackage,
+    context: MaskingContext,
+    mapLookup: (body: string) => string = withLookupStandIns,
+  ): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
     const { hasLookedUp = false, signal } = context;
     const isVerbatim = (chart ?? kustomize) === undefined && !substitutes(found.descriptor);
     if (isVerbatim || (!hasLookedUp && confidentialValues(found).length === 0)) return undefined;
-    const cluster = { ...context, mapLookup: withLookupStandIns, isTwin: true };
+    const cluster = { ...context, mapLookup, isTwin: true };
     return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
       return messageOf(error);

@@ -35,6 +35,8 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
       .map(({ key }) => key),
   );
   const others = desired.filter(({ key, manifest }) => addonOf(manifest) === addon && !planned.has(key));
+  const maskUpdates = report.maskUpdates?.filter(({ object }) => engine.addonOf(refKey(object)) === addon);
+  for (const { object } of maskUpdates ?? []) pending.delete(refKey(object));
   const refused = others.filter(({ key }) => pending.has(key)).length;
   return {
     ...report,
@@ -45,6 +47,7 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
     problems: report.problems.filter(isOwn),
     omitted: report.omitted.filter(isOwn),
     ...(paused && { paused }),
+    ...(maskUpdates && { maskUpdates }),
     ...(report.packages && { packages: report.packages.filter(({ name }) => name === addon) }),
     ...(report.warnings && { warnings: report.warnings.filter((each) => each.addon === addon) }),
     ...(report.pins && { pins: report.pins.filter((pin) => pin.addon === addon) }),

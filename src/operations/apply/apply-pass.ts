@@ -105,13 +105,17 @@ export function applyPlannedPass(
   const { plan, planFrom } = options;
   return withClaim(ports, options, stop, async (signal) => {
     const compared = new Set<string>();
-    const planned = admitPlanned(plan, compared, (key) => opened.parts.engine.addonOf(key));
+    const addonOf = (key: string): string | undefined => opened.parts.engine.addonOf(key);
+    let planned = admitPlanned(plan, compared, addonOf);
     // A saved plan cannot foresee an automatic rollback, so allow a rollback's writes although the plan does not list them.
     const admit: OpenOptions["admit"] = (step) => (isRolledBack(step.key) ? "exempt" : planned(step));
     const opened: OpenLoop = await openLoop(ports, { ...options, mode: modeOf(options), admit, isBound: true }, signal);
     const isRolledBack = rolledBackFromNow(opened.parts);
-    const moved = changesSince(plan, await reportPlan(opened, options, { client: ports.client, signal }));
+    const now = await reportPlan(opened, options, { client: ports.client, signal });
+    const moved = changesSince(plan, now);
     if (moved.length > 0) throw stalePlan(planFrom, moved);
+    // A new list of masked fields is no change that needs a review, but it must be written.
+    planned = admitPlanned({ ...plan, steps: [...plan.steps, ...(now.maskUpdates ?? [])] }, compared, addonOf);
     for (const { key } of opened.parts.engine.plan().steps) compared.add(key);
     return execute(opened, { ports, options: { ...options, isBound: true }, signal, stop });
   });

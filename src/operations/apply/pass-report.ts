@@ -56,7 +56,10 @@ export interface PlanReportInput {
 }
 
 /** The fields of a {@link PlanReport} that are computed from the plan. The remaining fields describe the plan's inputs. */
-export type PlannedSteps = Pick<PlanReport, "steps" | "summary" | "held" | "problems" | "omitted" | "paused">;
+export type PlannedSteps = Pick<
+  PlanReport,
+  "steps" | "summary" | "held" | "problems" | "omitted" | "paused" | "maskUpdates"
+>;
 
 /** The number of concurrent diffs. Each costs a GET and a dry run. */
 const PARALLEL = 16;
@@ -64,8 +67,8 @@ const PARALLEL = 16;
 /** The result of a step's server-side dry run. */
 type Judged =
   | { readonly kind: "step"; readonly report: StepReport }
-  /** The step would change nothing. */
-  | { readonly kind: "nothing" }
+  /** The step would change nothing, or only the list of masked fields. */
+  | { readonly kind: "nothing"; readonly maskUpdate?: StepReport }
   | { readonly kind: "refused"; readonly problem: ProblemReport };
 
 /**
@@ -98,11 +101,13 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
   const steps = judged.flatMap((each) => (each.kind === "step" ? [each.report] : []));
   const refused = judged.flatMap((each) => (each.kind === "refused" ? [each.problem] : []));
   const nothing = judged.length - steps.length - refused.length;
+  const maskUpdates = judged.flatMap((each) => (each.kind === "nothing" && each.maskUpdate) || []);
   steps.push(...keptSteps(plan, input.desired));
   const summary = summaryOf(steps, { unchanged: plan.converged + nothing, refused: refused.length });
   const problems = [...input.problems, ...refused.sort(comparePlaces)];
   return {
     steps,
+    ...(maskUpdates.length > 0 && { maskUpdates }),
     summary,
     held: heldReport(plan.kept, undefined, plan.waiting),
     problems,
@@ -119,6 +124,11 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
 export function isMereCheck(step: Step | undefined): step is Step & { readonly kind: "apply" } {
   if (step?.kind !== "apply" || step.reason.kind !== "unverified") return false;
   return !step.live.needsTakeover && step.live.isTrackingReliable;
+}
+
+/** Whether a step whose dry run changes only the list of masked fields has no other purpose, such as an adoption. */
+function isMaskUpdate(step: Step): boolean {
+  return step.kind === "apply" && step.reason.kind !== "adopted" && !step.live.needsTakeover;
 }
 
 function masked(judged: Judged, mask: SecretMask): Judged {
@@ -146,7 +156,8 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
       onLive,
       onWarning: (text: string) => warnings.add(text),
     };
-    const { diff, takes, restarts, recreates, remark } = await diffOfStep(step, context);
+    const { diff, takes, restarts, recreates, remark, isOnlyMasks } = await diffOfStep(step, context);
+    if (isOnlyMasks && isMaskUpdate(step)) return { kind: "nothing", maskUpdate: bare };
     if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
     const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;
     const isAdoption = step.reason.kind === "adopted" && diff.length === 0 && remark === undefined;

@@ -14,8 +14,10 @@ import {
 import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import {
+  equalJson,
   fieldDiff,
   type KubeObject,
+  maskedPaths,
   maskSecretPair,
   type ObjectRef,
   replaceParentPatches,
@@ -44,6 +46,8 @@ export interface StepDiff {
   readonly restarts?: true;
   /** Set if the change requires deleting and recreating the object. */
   readonly recreates?: true;
+  /** Set if only the annotations that list masked fields change. */
+  readonly isOnlyMasks?: true;
   /** Describes any work beyond the usual single request, such as a storage migration. */
   readonly remark?: string;
 }
@@ -79,6 +83,8 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
   try {
     const object = await previewWrite(context, { desired, resource, live: before }, signal);
     const diff = changesOf(before, object);
+    if (before !== undefined && diff.length === 0 && hasOtherMasks(before, object))
+      return { ...NOTHING, isOnlyMasks: true };
     const isRestart = before !== undefined && RESTARTING.has(ref.kind) && diff.some(isOfPodTemplate);
     return { diff, takes: [], ...(isRestart ? { restarts: true } : {}) };
   } catch (error) {
@@ -172,6 +178,10 @@ const RESTARTING: ReadonlySet<string> = new Set(["Deployment", "DaemonSet", "Sta
 
 function isOfPodTemplate({ path }: FieldChange): boolean {
   return path === "spec.template" || path.startsWith("spec.template.");
+}
+
+function hasOtherMasks(before: KubeObject, after: KubeObject): boolean {
+  return !equalJson(maskedPaths(before.metadata.annotations), maskedPaths(after.metadata.annotations));
 }
 
 function changesOf(before: KubeObject | undefined, after: KubeObject): readonly FieldChange[] {

@@ -1,5 +1,6 @@
 import { type SetParts, stagesOf } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
+import { isAllMaskedWarning } from "../../render/index.ts";
 import { isFromCrds } from "../../source/index.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
 
@@ -13,6 +14,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops, or that come from a paused add-on;
  * - hook objects of removed charts;
+ * - add-ons whose changes are all masked;
  * - charts that may render more objects once this plan has added an API, such as a CRD.
  */
 export async function planWarnings(
@@ -41,8 +43,24 @@ export async function planWarnings(
     ...ofPausedDrops(parts, names),
     ...ofPausedOwners(parts, steps),
     ...ofRemovedCharts(parts),
+    ...ofMaskedAddons(parts, steps),
     ...(await ofNewApis(parts, { names, steps }, signal)),
   ];
+}
+
+/** A field is masked if either of its versions says so. The running version's render can therefore be the cause too. */
+function ofMaskedAddons({ cycle, keeper }: SetParts, steps: readonly StepReport[]): Warnings {
+  const changed = new Set(steps.flatMap(({ addon, diff }) => (diff.length > 0 ? (addon ?? []) : [])));
+  return [...changed].flatMap((addon) => {
+    const [planned, running] = [cycle.state, keeper.stored].map(({ addons }) => {
+      const { renders = [], history = [], next } = addons.get(addon) ?? {};
+      const ids = [next, history.at(-1)?.version.render];
+      const render = renders.findLast(({ id }) => ids.includes(id));
+      return render?.details?.warnings?.find(isAllMaskedWarning);
+    });
+    const message = planned ?? (running && `in its running version, ${running}`);
+    return message === undefined ? [] : { addon, message };
+  });
 }
 
 function ofWaitingVersions(parts: SetParts): Warnings {

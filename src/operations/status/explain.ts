@@ -169,7 +169,8 @@ async function stepOf(
   const { steps } = opened.parts.engine.plan();
   const context = { client: ports.client, identity: opened.parts.identity, signal, steps };
   try {
-    const { diff, remark } = await diffOfStep(step, context);
+    const { diff, remark, isOnlyMasks } = await diffOfStep(step, context);
+    if (isOnlyMasks) return { decision: `${decision}; only the list of its masked fields changes`, diff };
     if (diff.length === 0 && isMereCheck(step)) return { decision: idle(step.key, opened), diff };
     return { decision: remark === undefined ? decision : `${decision}; ${remark}`, diff: maskGenerated(step, diff) };
   } catch (error) {

@@ -1,0 +1,71 @@
+import { join } from "node:path";
+import { describe, expect, it } from "vitest";
+import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { directoryWith, type Files, labelled, writeFiles } from "../operations/files.case.ts";
+import { chartOf, configMap, descriptor, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
+import { cluster } from "./addons.case.ts";
+
+const chart = (template: string, values: object): Files =>
+  inFolder("app", { ...chartOf(template), "keelson.yaml": descriptor({ chart: "chart", values }, "app", "default") });
+
+describe("a new mask annotation", () => {
+  const masked = (value: string): Files => ({
+    "dns/core.yaml": `${labelled("dns", value)}  annotations: {keelson.dev/masked: data.other}\n`,
+  });
+
+  it("is no change in a plan or a diff, and a saved plan still writes it", async () => {
+    const { root, run, json, client } = await cluster();
+    writeFiles(root, masked("1"));
+
+    expect(await run("plan DIR")).toMatchObject({ code: 0, out: expect.not.stringContaining("masked") });
+    expect((await json("plan DIR dns")).summary).toEqual({ unchanged: 1 });
+
+    const saved = directoryWith({ "plan.json": (await run("plan DIR -o json")).out });
+    expect(await run(`apply --plan ${join(saved, "plan.json")}`)).toMatchObject({ code: 0 });
+    const { metadata } = await client.get(CONFIG_MAPS, { namespace: "default", name: "dns" });
+    expect(metadata.annotations).toHaveProperty(["keelson.dev/masked"]);
+    expect((await json("diff 1 2")).changes).toEqual([]);
+  });
+
+  it("is left out of another change of its object", async () => {
+    const { root, json } = await cluster();
+    writeFiles(root, masked("2"));
+
+    expect((await json("plan DIR")).steps).toMatchObject([{ diff: [{ path: "data.v", before: "1", after: "2" }] }]);
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () => {
+  it("masks the value of a hook's Secret, as the history does", async () => {
+    const { root, run, apply } = await cluster();
+    const hook = "{name: s, annotations: {helm.sh/hook: pre-install}}";
+    const secret = `---\n{apiVersion: v1, kind: Secret, metadata: ${hook}, stringData: {v: canary-of-hook}}\n`;
+    const template = secret + configMap("a", "mtu-{{ .Values.mtu }} canary-of-hook");
+    await apply(chart(template, { mtu: "1440" }));
+    writeFiles(root, chart(template, { mtu: "1400" }));
+
+    const outputs = [await run("plan DIR"), await run("plan DIR --explain ConfigMap/default/a")];
+    await apply();
+    outputs.push(await run("diff 2 3"), await run("audit -o json"));
+
+    for (const { out } of outputs) expect(out).toContain("mtu-1400 ***");
+    for (const { out } of [...outputs, await run("show 3 -o json")]) expect(out).not.toContain("canary");
+  });
+
+  it("says why all of its values are masked, also if only the running version is the cause", async () => {
+    const { root, run, apply, create } = await cluster();
+    const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, stringData: { v: "hidden" } };
+    await create("/api/v1/namespaces/default/secrets", secret);
+    const check =
+      '{{ if ne (lookup "v1" "Secret" "default" "db" | dig "data" "v" "") "aGlkZGVu" }}{{ fail "no" }}{{ end }}\n';
+    const template = configMap("a", "{{ .Values.v }}");
+    const why = "all values of its objects are masked, because it does not render with other text";
+    await apply(chart(check + template, { v: "1" }));
+
+    writeFiles(root, chart(check + template, { v: "2" }));
+    expect((await run("plan DIR")).out).toMatch(new RegExp(`app: ${why}.*templates/all.yaml:1 rejects`));
+
+    writeFiles(root, chart(template, { v: "2" }));
+    expect((await run("plan DIR")).out).toContain(`app: in its running version, ${why}`);
+  });
+});
