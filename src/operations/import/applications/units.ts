@@ -1,7 +1,54 @@
 import type { ClusterObjects } from "../declaration.ts";
-import type { Unit } from "../unit.ts";
+import type { Drafted, DraftTools, Manager, Unit } from "../unit.ts";
+import type { Application } from "./application.ts";
+import { requireThisCluster } from "./destination.ts";
+import { draftApplication } from "./draft.ts";
+import { describeOwn } from "./left-out.ts";
+import { isController, type Labelled, mayBeInstallation, ownAmong } from "./own-objects.ts";
+import { readEach, readFamily } from "./reading.ts";
 
 /** Reads Argo CD's Applications. */
-export async function readApplications(_cluster: ClusterObjects): Promise<readonly Unit[]> {
-  return [];
+export async function readApplications(cluster: ClusterObjects): Promise<readonly Unit[]> {
+  const family = await readFamily(cluster);
+  const units: Unit[] = [];
+  for (const application of family.applications) {
+    const objects = await declaredBy(application, cluster);
+    const own = ownAmong(objects, application.home);
+    const inventory = objects.filter((each) => !own.includes(each));
+    const children = family.childrenOf(application).map(managerOf);
+    const others = family.applications.filter((each) => each !== application);
+    const draft = async (tools: DraftTools): Promise<Drafted> => {
+      await requireThisCluster(application, cluster);
+      // Its files would add nothing, so they need not be in the clone.
+      if (own.length > 0 && inventory.length === 0) return { packages: [], notes: describeOwn(own) };
+      return draftApplication(application, family, tools);
+    };
+    units.push({
+      ...{ ...managerOf(application), children, inventory, draft },
+      covers: children,
+      needs: family.needsOf(application).map(managerOf),
+      runs: objects.some(isController) ? others.map(managerOf) : [],
+      inputs: () => Promise.resolve({ copies: [], sops: {} }),
+    });
+  }
+  return units;
+}
+
+/** The objects of an Application's source, without hooks. Only those that may be Argo CD's own have their labels. */
+export async function declaredBy(
+  { resources, home }: Application,
+  cluster: ClusterObjects,
+): Promise<readonly Labelled[]> {
+  const declared = resources.filter(({ isHook, isRemoved }) => !isHook && !isRemoved);
+  const near = declared.filter((each) => mayBeInstallation(each, home));
+  const live = await readEach(near, cluster);
+  return declared.map((resource) => {
+    const { group, kind, namespace, name } = resource;
+    const object = live[near.indexOf(resource)];
+    return { group, kind, namespace, name, labels: (typeof object === "object" && object.metadata.labels) || {} };
+  });
+}
+
+function managerOf({ kind, namespace, name }: Application): Manager & { readonly kind: "Application" } {
+  return { kind, namespace, name };
 }
