@@ -24,6 +24,7 @@ import { IS_NIGHTLY } from "../nightly.ts";
 const PAGES = [
   "README.md",
   "docs/comparison.md",
+  "docs/reference/config-maps.md",
   "examples/addons/README.md",
   "examples/sriov/README.md",
   ...readdirSync(join(repositoryRoot, "docs/guides"))
