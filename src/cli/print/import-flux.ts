@@ -1,34 +1,108 @@
-import { SUSPEND_FLAGS } from "../../controllers/addon/index.ts";
+import { SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { type ImportedRelease, type ImportReport, moves } from "../../operations/index.ts";
-import { type ManagerSteps, named } from "./import-steps.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
+import { type ManagerSteps, named, type Step } from "./import-steps.ts";
 
-/** The steps that hand Flux's Kustomizations and HelmReleases over. */
-export function fluxSteps({ releases }: ImportReport): ManagerSteps {
-  const flux = parentsFirst(releases.filter(moves)).flatMap(({ controller }) =>
+type Flux = NonNullable<ImportReport["flux"]>;
+
+interface Manager {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** The steps that hand Flux's Kustomizations and HelmReleases over, and remove Flux if nothing stays with it. */
+export function fluxSteps({ releases, units = [], flux }: ImportReport): ManagerSteps {
+  const { undeclared = [], instances = [], ageKeySecret, removal } = flux ?? {};
+  const kustomizations = units.filter((each) => each.kind === "Kustomization" && moves(each));
+  const helmReleases = parentsFirst(releases.filter(moves)).flatMap(({ controller }) =>
     controller?.kind === "HelmRelease" ? controller : [],
   );
+  const ofFlux = (removal?.helmReleases ?? []).map((each) => ({ ...each, kind: "HelmRelease" }));
+  const isDeclared = ({ kind, namespace, name }: Manager): boolean =>
+    !undeclared.includes(`${kind} ${namespace}/${name}`);
+  const free = [...kustomizations, ...helmReleases].filter((each) => !isDeclared(each));
   return {
     stop: [
       [
+        `Give sops the keys in this shell. A daemon needs the image keelson-sops and the chart value sops.ageKeySecret=${ageKeySecret}.`,
+        ageKeySecret === undefined
+          ? []
+          : [
+              `export SOPS_AGE_KEY="$(kubectl get secret ${ageKeySecret} -n ${SYSTEM_NAMESPACE} -o jsonpath='{.data.age\\.agekey}' | base64 -d)"`,
+            ],
+      ],
+      [
+        "Keep Flux's operator from undoing the next step:",
+        instances.map(
+          (each) =>
+            `kubectl annotate fluxinstance ${named(each)} --overwrite --field-manager=flux-client-side-apply fluxcd.controlplane.io/reconcile=disabled`,
+        ),
+      ],
+      [
+        "Suspend the Kustomizations, parents first. Do not delete them yet, or remove them from Git: that would delete their objects.",
+        kustomizations.map(suspension),
+      ],
+      [
         "Suspend the HelmReleases. Do not delete them yet, or remove them from Git: that would uninstall the releases.",
-        flux.map((each) => `kubectl patch helmrelease ${named(each)} ${SUSPEND_FLAGS}`),
+        [...helmReleases, ...ofFlux].map(suspension),
       ],
     ],
     cleanUp: [
       [
+        "When keelson status shows their packages in sync, delete these. They are suspended, so Flux deletes none of their objects. Git needs no edit.",
+        [...free, ...ofFlux].map(deletion),
+      ],
+      [
+        "When keelson status shows a Kustomization's package in sync, remove the Kustomization from Git, or its parent creates it again, and it takes its objects back. Then:",
+        kustomizations.filter(isDeclared).map(deletion),
+      ],
+      [
         "When helm list -A no longer shows a release, remove its HelmRelease from Git, or Flux installs it again. Keep its Namespace there, or Flux deletes that. Then:",
-        flux.map((each) => `kubectl delete helmrelease ${named(each)} --ignore-not-found`),
+        helmReleases.filter(isDeclared).map(deletion),
       ],
       [
         "Delete the charts that Flux has left behind. The full name keeps kubectl from deleting a HelmChart of k3s:",
-        flux.flatMap(({ sourceChart }) =>
+        helmReleases.flatMap(({ sourceChart }) =>
           sourceChart
             ? `kubectl delete helmcharts.source.toolkit.fluxcd.io ${named(sourceChart)} --ignore-not-found`
             : [],
         ),
       ],
+      ...(removal === undefined ? [] : [removalStep(removal)]),
     ],
   };
+}
+
+function suspension(manager: Manager): string {
+  return `kubectl patch ${manager.kind.toLowerCase()} ${named(manager)} ${SUSPEND_FLAGS}`;
+}
+
+function deletion(manager: Manager): string {
+  return `kubectl delete ${manager.kind.toLowerCase()} ${named(manager)} --ignore-not-found`;
+}
+
+/** The Namespace always stays: it may have objects of packages, stored releases, and the only copy of a key. */
+function removalStep({ namespace, operators, instances, releases }: NonNullable<Flux["removal"]>): Step {
+  const uninstall = (hasControllers: boolean): readonly string[] =>
+    releases.flatMap((each) =>
+      each.hasControllers === hasControllers ? `helm uninstall ${named(each)} --ignore-not-found` : [],
+    );
+  return [
+    `Remove Flux, with its CRDs and sources. The Namespace ${namespace} stays, with its Secrets and all else that is in it:`,
+    [
+      // A running operator deletes all that a FluxInstance has installed, which includes that Namespace.
+      ...operators.map((each) => `kubectl delete deployment ${named(each)} --cascade=foreground --ignore-not-found`),
+      ...instances.flatMap((each) => [
+        `kubectl patch fluxinstance ${named(each)} --type=merge -p '{"metadata":{"finalizers":null}}'`,
+        `kubectl delete fluxinstance ${named(each)} --ignore-not-found`,
+      ]),
+      ...uninstall(false),
+      // It clears the finalizers of Flux's objects, without which Helm could not delete the CRDs.
+      `flux uninstall --namespace ${shellQuote(namespace)} --keep-namespace --silent`,
+      ...uninstall(true),
+    ],
+  ];
 }
 
 /** A parent that still runs can undo the suspension of the HelmRelease that its chart renders. */

@@ -1,5 +1,8 @@
 // Finds and downloads the chart that a release was installed from.
 
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type HelmRevision, inputDifferences } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { withoutCredentials } from "../../log/index.ts";
@@ -8,8 +11,11 @@ import { type ChartReference, chartVersionOf, helmRepositories, readChartArchive
 import { mergeValues } from "../../source/index.ts";
 import { type AddedFile, type ChartTools, chartArchive } from "../add/chart.ts";
 import type { ChartOrigins } from "../add/chart-origin.ts";
+import { install } from "../add/files.ts";
+import { placeChart } from "../add/place.ts";
 import type { Clone } from "./clone.ts";
 import type { Declaration } from "./declaration.ts";
+import type { SourcePath } from "./kustomizations/source.ts";
 import { parseValues } from "./values-text.ts";
 
 const MAX_FAILURES = 3;
@@ -32,6 +38,11 @@ export interface ChartSearch extends ChartTools {
   readonly chart: string | undefined;
 }
 
+/** The part of a declaration that names a chart's folder or archive in one of Flux's sources. */
+export interface ChartInSource {
+  readonly inSource?: SourcePath;
+}
+
 /** The reference to a chart in an HTTP repository or below a path of an OCI registry. None if `url` is no URL. */
 export function inRepository(url: string, chart: string): readonly ChartReference[] {
   if (url.startsWith("oci://")) return [{ chart: `${url.replace(/\/+$/, "")}/${chart}` }];
@@ -46,13 +57,17 @@ export function inRepository(url: string, chart: string): readonly ChartReferenc
  */
 export async function findChart(
   revision: HelmRevision,
-  declared: Declaration,
+  declared: Declaration & ChartInSource,
   search: ChartSearch,
 ): Promise<FoundChart> {
   const { name, version } = revision.chart.metadata;
-  const named =
+  const named: readonly Source[] =
     search.chart === undefined
-      ? [...declared.charts, ...search.repos.flatMap((url) => inRepository(url, name))]
+      ? [
+          ...declared.charts,
+          ...(declared.inSource ? [declared.inSource] : []),
+          ...search.repos.flatMap((url) => inRepository(url, name)),
+        ]
       : [{ chart: search.chart }];
   const guessed = search.chart === undefined ? await inUsersRepositories(name, search) : [];
   const failures = new Map<string, string>();
@@ -76,10 +91,11 @@ export async function findChart(
   throw new KeelsonError("NotFound", withoutCredentials(message), { disposition: "user" });
 }
 
-type Source = ChartReference | Uint8Array;
+type Source = ChartReference | Uint8Array | SourcePath;
 
 function placeOf(source: Source): string {
-  return source instanceof Uint8Array ? "chartContent" : (source.repo ?? source.chart);
+  if (source instanceof Uint8Array) return "chartContent";
+  return "path" in source ? source.path : (source.repo ?? source.chart);
 }
 
 /** Repositories whose URL has the chart's name come first, because each attempt reads a whole index. */
@@ -92,7 +108,8 @@ async function inUsersRepositories(name: string, { settings, signal }: ChartTool
 
 /** Flux may append build metadata to a version, so a version that has some is tried with and without it. */
 function withVersions(source: Source, version: string): readonly { source: Source; reference: Source }[] {
-  const isExact = source instanceof Uint8Array || source.version !== undefined || /@sha256:|\.tgz$/.test(source.chart);
+  if (source instanceof Uint8Array || "path" in source) return [{ source, reference: source }];
+  const isExact = source.version !== undefined || /@sha256:|\.tgz$/.test(source.chart);
   if (isExact || (source.repo === undefined && !source.chart.startsWith("oci://")))
     return [{ source, reference: source }];
   const versions = new Set([version, version.replace(/\+.*/, "")]);
@@ -102,10 +119,26 @@ function withVersions(source: Source, version: string): readonly { source: Sourc
 async function download(source: Source, search: ChartSearch): Promise<Omit<FoundChart, "defaults">> {
   if (source instanceof Uint8Array)
     return { archive: { path: "chart.tgz", bytes: Buffer.from(source) }, origin: undefined };
+  if ("path" in source) return { archive: await archiveInClone(source, search), origin: undefined };
   const origin = await search.origins.originOf(source);
   // Prefer the name under which Helm knows the repository, because Helm then uses its stored credentials.
   const known = source.repo && origin && (await search.origins.referenceOf(origin, source.version));
   return { archive: await chartArchive(known && known.repo === undefined ? known : source, search), origin };
+}
+
+/** Flux adds the dependencies that a chart's folder lacks, and so does this. */
+async function archiveInClone({ source, path }: SourcePath, search: ChartSearch): Promise<AddedFile> {
+  const located = await search.clone.locate(source, path);
+  if (located.path.endsWith(".tgz")) return chartArchive({ chart: located.path }, search);
+  // The release has the same files, and `--chart` would copy them too.
+  const placed = await placeChart(located.path, { ...search, clone: located.root, copies: true, allowsSecrets: true });
+  const staging = mkdtempSync(join(tmpdir(), "keelson-import-"));
+  try {
+    install(join(staging, "package"), placed.files, true);
+    return await chartArchive({ chart: join(staging, "package", placed.path) }, search);
+  } finally {
+    rmSync(staging, { recursive: true, force: true });
+  }
 }
 
 function compare(

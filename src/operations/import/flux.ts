@@ -3,7 +3,7 @@
 import { MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../object/index.ts";
 import { mergeValues, type PackagePatch, valueIn, withTarget } from "../../source/index.ts";
-import { inRepository } from "./chart.ts";
+import { type ChartInSource, inRepository } from "./chart.ts";
 import {
   type ClusterObjects,
   type Controller,
@@ -14,15 +14,18 @@ import {
   textAt,
   valueAt,
 } from "./declaration.ts";
+import { sourcePathOf, targetOf } from "./kustomizations/source.ts";
+import { inheritedSecrets } from "./kustomizations/variables.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 import { formatValues, parseValues } from "./values-text.ts";
 
-const { HelmRelease: HELM_RELEASE, Kustomization: KUSTOMIZATION } = MANAGER_KINDS;
-
 /** The declaration of a release; undefined if no HelmRelease manages it. */
-export async function fluxDeclaration(release: ReleaseName, cluster: ClusterObjects): Promise<Declaration | undefined> {
+export async function fluxDeclaration(
+  release: ReleaseName,
+  cluster: ClusterObjects,
+): Promise<(Declaration & ChartInSource) | undefined> {
   // A HelmRelease with a kubeConfig installs into another cluster.
-  const all = (await cluster.list(HELM_RELEASE)).filter(({ spec }) => !fieldOf(spec, "kubeConfig"));
+  const all = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter(({ spec }) => !fieldOf(spec, "kubeConfig"));
   const object = all.find((each) => idOf(releaseOfHelmRelease(each)) === idOf(release));
   if (object === undefined) return undefined;
   const own = targetOf(object.metadata, "");
@@ -35,7 +38,7 @@ export async function fluxDeclaration(release: ReleaseName, cluster: ClusterObje
     controller: { kind: "HelmRelease", ...own, ...sourceChartOf(object) },
     ...(await chartOf(object, cluster)),
     ...(await valuesOf(object, cluster)),
-    substituted: await substitutedInto(object, cluster),
+    substituted: await inheritedSecrets(object, cluster),
     dependencies: named(object).flatMap((id) => [byId.get(id) ?? []].flat().map(releaseOfHelmRelease)),
     spec: specOf(object),
     notes: [
@@ -52,10 +55,6 @@ export async function fluxDeclaration(release: ReleaseName, cluster: ClusterObje
   };
 }
 
-function targetOf(reference: unknown, namespace: string): ReleaseName {
-  return { namespace: textAt(reference, "namespace") || namespace, name: textAt(reference, "name") };
-}
-
 /** The HelmChart that Flux creates for a HelmRelease's `spec.chart`, beside the chart's source. */
 function sourceChartOf(object: KubeObject): Pick<Controller, "sourceChart"> {
   if (valueAt(object, "spec.chart") === undefined) return {};
@@ -67,7 +66,7 @@ function sourceChartOf(object: KubeObject): Pick<Controller, "sourceChart"> {
 async function chartOf(
   { spec, metadata: { namespace = "" } }: KubeObject,
   cluster: ClusterObjects,
-): Promise<Pick<Declaration, "charts" | "chartHint" | "hasOtherDefaults">> {
+): Promise<Pick<Declaration, "charts" | "chartHint" | "hasOtherDefaults"> & ChartInSource> {
   const sourceOf = (reference: unknown, within: string): Promise<KubeObject | undefined> =>
     cluster.get({ group: "source.toolkit.fluxcd.io", kind: textAt(reference, "kind") }, targetOf(reference, within));
   const referenced = await sourceOf(fieldOf(spec, "chartRef"), namespace);
@@ -91,7 +90,10 @@ async function chartOf(
   const hasOtherDefaults = listAt(template, "valuesFiles").length > 0 || textAt(template, "valuesFile") !== "";
   if (kind === "HelmRepository") return { charts: inRepository(url, chart), hasOtherDefaults };
   const chartHint = `Flux takes it from ${chart} in the ${kind} ${textAt(template, "sourceRef.name")}`;
-  return { charts: [], hasOtherDefaults, chartHint: kind === "" ? undefined : chartHint };
+  if (kind === "") return { charts: [], hasOtherDefaults };
+  const target = targetOf(fieldOf(template, "sourceRef"), referenced?.metadata.namespace ?? namespace);
+  const inSource = await sourcePathOf({ ...target, kind, path: chart }, cluster);
+  return { charts: [], hasOtherDefaults, chartHint, inSource };
 }
 
 /** The values of ConfigMaps count as the HelmRelease's own, so they move into the package. */
@@ -119,18 +121,6 @@ async function valuesOf(
     else targets = [...targets, { path: key.targetPath, value: key.isLiteral ? text : valueIn(text) }];
   }
   return { secretKeys, openValues: targets.reduce(withTarget, mergeValues(files, mappingAt(spec, "values"))) };
-}
-
-/** The values of the Secrets from which the HelmRelease's Kustomization replaces `${variables}`. */
-async function substitutedInto({ metadata }: KubeObject, cluster: ClusterObjects): Promise<readonly string[]> {
-  const [name = "", namespace = ""] = ["name", "namespace"].map(
-    (key) => metadata.labels?.[`${KUSTOMIZATION.group}/${key}`],
-  );
-  const secrets = listAt(await cluster.get(KUSTOMIZATION, { name, namespace }), "spec.postBuild.substituteFrom").filter(
-    (each) => textAt(each, "kind") === "Secret",
-  );
-  const data = await Promise.all(secrets.map((each) => cluster.data("Secret", targetOf(each, namespace))));
-  return data.flatMap((each) => [...each.values()]);
 }
 
 function specOf({ spec }: KubeObject): Declaration["spec"] {

@@ -1,32 +1,42 @@
-// Finds what stays with Flux and is affected by the releases that move, or can still harm them.
+// Finds what stays with Flux and is affected by the releases and Kustomizations that move, or can still harm them.
 
 import { MANAGER_KINDS } from "../../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type KubeObject, managerMarksOf } from "../../../object/index.ts";
-import { type ClusterObjects, type Controller, listAt, textAt } from "../declaration.ts";
-import { idOf, type ReleaseName } from "../releases.ts";
-
-/** A release that moves. */
-type Moving = ReleaseName & { readonly controller?: Controller };
+import { type ClusterObjects, listAt, textAt } from "../declaration.ts";
+import { idOf } from "../releases.ts";
+import { moves, type Outcome } from "../report.ts";
+import { keyOf } from "../unit.ts";
+import { fluxChartOf } from "./own-objects.ts";
 
 /** The warnings about Flux's remaining objects. */
-export async function leftWithFlux(moving: readonly Moving[], cluster: ClusterObjects): Promise<readonly string[]> {
+export async function leftWithFlux({ releases, units, packages, cluster }: Outcome): Promise<readonly string[]> {
+  const moving = [...releases, ...units].filter(moves);
   if (moving.length === 0) return [];
+  const managers = [...releases.filter(moves).flatMap(({ controller }) => controller ?? []), ...units.filter(moves)];
+  const stopped = new Set(managers.map(keyOf));
+  const names = new Set(moving.flatMap((each) => each.packages ?? []));
+  const namespaces = new Set([
+    ...releases.filter(moves).map(({ namespace }) => namespace),
+    ...packages.flatMap(({ name, objects }) =>
+      names.has(name) ? objects.flatMap(({ metadata }) => metadata.namespace ?? []) : [],
+    ),
+  ]);
   try {
-    const kustomizations = await cluster.list(MANAGER_KINDS.Kustomization);
-    const units = [...(await cluster.list(MANAGER_KINDS.HelmRelease)), ...kustomizations];
-    return [...dependents(moving, units), ...(await namespaceOwners(moving, kustomizations, cluster))];
+    const stays = (each: KubeObject): boolean => !stopped.has(nameOf(each.kind, each.metadata, each));
+    const kustomizations = (await cluster.list(MANAGER_KINDS.Kustomization)).filter(stays);
+    const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
+    const owners = await namespaceOwners(namespaces, kustomizations, cluster);
+    return [...dependents(stopped, [...helmReleases, ...kustomizations]), ...owners];
   } catch (error) {
     if (!isKeelsonError(error, "Forbidden")) throw error;
     return [`Flux's other objects may depend on these releases, or own their Namespaces: ${error.message}`];
   }
 }
 
-/** One that depends on a deleted HelmRelease never becomes ready again, so its own dependents stop too. */
-function dependents(moving: readonly Moving[], units: readonly KubeObject[]): readonly string[] {
-  const stopped = new Set(
-    moving.flatMap(({ controller }) => (controller ? `${controller.kind} ${idOf(controller)}` : [])),
-  );
+/** One that depends on a deleted manager never becomes ready again, so its own dependents stop too. */
+function dependents(moving: ReadonlySet<string>, units: readonly KubeObject[]): readonly string[] {
+  const stopped = new Set(moving);
   const warnings: string[] = [];
   for (let before = -1; before !== stopped.size; ) {
     before = stopped.size;
@@ -57,14 +67,14 @@ function nameOf(kind: string, reference: unknown, { metadata }: KubeObject): str
 }
 
 async function namespaceOwners(
-  moving: readonly Moving[],
+  namespaces: ReadonlySet<string>,
   kustomizations: readonly KubeObject[],
   cluster: ClusterObjects,
 ): Promise<readonly string[]> {
   if (kustomizations.length === 0) return [];
   const existing = new Set(kustomizations.map((each) => nameOf(each.kind, each.metadata, each)));
   const owned = new Map<string, readonly string[]>();
-  for (const name of new Set(moving.map(({ namespace }) => namespace))) {
+  for (const name of namespaces) {
     const namespace = await cluster.get({ group: "", kind: "Namespace" }, { namespace: "", name });
     for (const mark of (namespace && managerMarksOf(namespace)) ?? []) {
       const owner = `${mark.kind} ${idOf(mark)}`;

@@ -1,0 +1,217 @@
+// Builds the package of a Kustomization. Renders show what its files have, and which form of the package is right.
+
+import { SYSTEM_NAMESPACE } from "../../../controllers/addon/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
+import {
+  equalJson,
+  type JsonObject,
+  type KubeObject,
+  type ObjectRef,
+  PRUNE_ANNOTATION,
+  PRUNE_CONFIRM,
+  parseApiVersion,
+  parseJson,
+} from "../../../object/index.ts";
+import { Elsewhere } from "../clone.ts";
+import { textAt, valueAt } from "../declaration.ts";
+import { withoutDraftFolder } from "../open-package.ts";
+import { idOf } from "../releases.ts";
+import type { Draft, Drafted, DraftTools } from "../unit.ts";
+import { type Build, type Builds, buildsOf } from "./build.ts";
+import {
+  isSkipped,
+  leavingOut,
+  managerPatches,
+  markPatches,
+  metadataTransformers,
+  stoppedPatch,
+  targetOfRef,
+} from "./counterparts.ts";
+import { type DeclaredCopies, readByOthers, waysToDeclare } from "./declared-copies.ts";
+import { editsOf } from "./edits.ts";
+import { readKeys } from "./keys.ts";
+import { type Finish, layersOf } from "./layers.ts";
+import { notesOn } from "./notes.ts";
+import { installationTargets, isInstallation } from "./own-objects.ts";
+import { sourcePathOf, targetOf } from "./source.ts";
+import { inventoryOf, type Survey, type Surveyed } from "./survey.ts";
+import { copyNameOf, readVariables, type UnitVariables, undefinedIn } from "./variables.ts";
+
+/** A package must render an object, so a trial has this one. */
+const FILLER = { apiVersion: "import.invalid/v1", kind: "Filler", metadata: { name: "filler" } };
+
+/** A build with its variables. */
+interface Candidate extends Build {
+  readonly variables: UnitVariables["spec"];
+}
+
+/** Renders a candidate without Flux's objects. Returns the error if that fails. */
+type Trial = (candidate: Candidate, copies?: DeclaredCopies) => Promise<readonly KubeObject[] | KeelsonError>;
+
+/** @throws KeelsonError with the reason why the Kustomization is not imported */
+export async function draftKustomization(unit: Surveyed, survey: Survey, tools: DraftTools): Promise<Drafted> {
+  const { object } = unit;
+  const { used, cluster } = survey;
+  const reference = valueAt(object, "spec.sourceRef");
+  const revision = textAt(object, "status.lastAppliedRevision");
+  const wanted = { ...targetOf(reference, unit.namespace), kind: textAt(reference, "kind"), revision };
+  const {
+    source,
+    path,
+    object: sourceObject,
+  } = await sourcePathOf({ ...wanted, path: textAt(object, "spec.path") }, cluster);
+  const located = await tools.clone.locate(source, path);
+  const variables = await readVariables(object, survey);
+  const edits = editsOf(object, variables.isSecret);
+  const builds = await buildsOf({ object, edits, located, source: sourceObject, used }, tools);
+  const { resources = [], components = [] } = builds.wrapping.fields;
+  const trial = trialOf(unit, tools);
+  const isEmpty = resources.length + components.length === 0;
+  const { candidate, rendered } = isEmpty
+    ? { candidate: undefined, rendered: [] }
+    : await choose(builds, variables, trial);
+  // Nothing proves that this folder has the files of such a source, except that they yield its objects.
+  if (source.url === undefined && !mayBeOf(object, rendered))
+    throw new Elsewhere(
+      `${path} in ${located.root} does not build its objects${isKeelsonError(rendered) ? ` (${withoutDraftFolder(rendered.message)})` : ""}: run keelson import in the folder of ${source.description}`,
+    );
+  const objects = isKeelsonError(rendered) ? [] : rendered;
+  const isShared = (each: KubeObject): boolean => unit.shared.some(({ ref }) => isObject(each, ref));
+  const kept = objects.filter((each) => !isInstallation(each, used) && !isSkipped(each) && !isShared(each));
+  if (candidate === undefined || (kept.length === 0 && !isKeelsonError(rendered)))
+    return { packages: [], notes: located.notes };
+
+  const stopped = await stoppedAmong(kept, unit, survey);
+  const copies = await declareCopies(unit, survey, { objects, attempt: (each) => trial(candidate, each) });
+  const finish = {
+    patches: [...managerPatches(unit), ...installationTargets(objects, used).map(leavingOut), ...markPatches(objects)],
+    transformers: metadataTransformers(object, Object.keys(candidate.variables).length > 0),
+    named: [...unit.shared.map(({ ref }) => leavingOut(targetOfRef(ref))), ...stopped.map(stoppedPatch)],
+    ...copies,
+  };
+  const notes = [
+    ...[located, candidate, variables, await readKeys(object, survey), copies].flatMap((each) => each.notes),
+    ...notesOn(object, sourceObject),
+    ...unit.shared.map(
+      ({ ref, owner }) => `${ref.kind} ${ref.name} is left out, because the Kustomization ${owner} declares it too`,
+    ),
+    ...stopped.map(
+      ({ kind, name }) =>
+        `Flux was stopped on ${kind} ${name}, so its mode is EnsureExists: remove that patch to reconcile it`,
+    ),
+  ];
+  return { packages: [draftOf(object, candidate, finish)], notes };
+}
+
+function draftOf({ spec }: KubeObject, candidate: Candidate, finish: Finish): Draft {
+  return {
+    // Without a target namespace, Flux rejects an object that names none.
+    namespace: textAt(spec, "targetNamespace") || "default",
+    annotations: { [PRUNE_ANNOTATION]: textAt(spec, "deletionPolicy") === "Orphan" ? PRUNE_CONFIRM : undefined },
+    spec: { kustomize: ".", ...candidate.variables },
+    files: layersOf(candidate, finish),
+  };
+}
+
+function trialOf(unit: Surveyed, tools: DraftTools): Trial {
+  return async (candidate, { objects, replacements } = { objects: [], replacements: [] }) => {
+    const finish = { patches: managerPatches(unit), transformers: [], objects: [FILLER, ...objects], replacements };
+    try {
+      const rendered = await tools.render(draftOf(unit.object, candidate, finish));
+      const own = rendered.objects.filter(({ apiVersion }) => apiVersion !== FILLER.apiVersion);
+      return own.map(({ body }) => parseJson(body) as KubeObject);
+    } catch (error) {
+      if (!isKeelsonError(error) || isAborted(error)) throw error;
+      return error;
+    }
+  };
+}
+
+/** The build that leaves the path's kustomization where it is, unless Flux's own way yields other objects. */
+async function choose(
+  { wrapping, editing, inputs }: Builds,
+  variables: UnitVariables,
+  trial: Trial,
+): Promise<{ readonly candidate: Candidate; readonly rendered: Awaited<ReturnType<Trial>> }> {
+  const chooseWith = async (spec: Candidate["variables"], notes: readonly string[]): ReturnType<typeof choose> => {
+    const tried = async (build: Build): ReturnType<typeof choose> => {
+      const candidate = { ...build, notes: [...build.notes, ...notes], variables: spec };
+      return { candidate, rendered: await trial(candidate) };
+    };
+    const wrapped = await tried(wrapping);
+    const exact = editing && (await tried(editing));
+    if (exact === undefined || isKeelsonError(exact.rendered)) return wrapped;
+    return !isKeelsonError(wrapped.rendered) && equalJson(sorted(wrapped.rendered), sorted(exact.rendered))
+      ? wrapped
+      : exact;
+  };
+  const strict = await chooseWith(variables.spec, []);
+  const mayLackSome = isKeelsonError(strict.rendered) && Object.keys(variables.spec).length > 0;
+  const missing = mayLackSome ? undefinedIn(inputs(), variables.names) : [];
+  if (missing.length === 0) return strict;
+  const substitute = { ...variables.spec.substitute, ...Object.fromEntries(missing.map((name) => [name, ""])) };
+  const note = `spec.substitute makes these undefined variables empty, as Flux did before 1.9: ${missing.join(", ")}`;
+  const lenient = await chooseWith({ ...variables.spec, substitute }, [note]);
+  return isKeelsonError(lenient.rendered) ? strict : lenient;
+}
+
+function sorted(objects: readonly KubeObject[]): JsonObject {
+  return Object.fromEntries(
+    objects.map((each) => [[each.apiVersion, each.kind, each.metadata.namespace, each.metadata.name].join(), each]),
+  );
+}
+
+function mayBeOf(kustomization: KubeObject, rendered: Awaited<ReturnType<Trial>>): boolean {
+  if (isKeelsonError(rendered)) return false;
+  const refs = inventoryOf(kustomization);
+  return rendered.length === 0 || rendered.some((each) => refs.some((ref) => isObject(each, ref)));
+}
+
+/** A manifest of a cluster-scoped kind may have a namespace. */
+function isObject({ apiVersion, kind, metadata }: KubeObject, ref: ObjectRef): boolean {
+  const isInNamespace = ref.namespace === "" || ref.namespace === metadata.namespace;
+  return (
+    kind === ref.kind && metadata.name === ref.name && isInNamespace && parseApiVersion(apiVersion).group === ref.group
+  );
+}
+
+/** The objects that have one of Flux's marks in the cluster, but not in Git. */
+async function stoppedAmong(
+  objects: readonly KubeObject[],
+  { kept }: Surveyed,
+  { cluster }: Survey,
+): Promise<readonly ObjectRef[]> {
+  const stopped: ObjectRef[] = [];
+  for (const ref of kept.filter((each) => objects.some((object) => isObject(object, each)))) {
+    const live = await cluster.get(ref, ref);
+    if (live !== undefined && isSkipped(live)) stopped.push(ref);
+  }
+  return stopped;
+}
+
+async function declareCopies(
+  unit: Surveyed,
+  survey: Survey,
+  {
+    objects,
+    attempt,
+  }: { readonly objects: readonly KubeObject[]; readonly attempt: (copies: DeclaredCopies) => ReturnType<Trial> },
+): Promise<DeclaredCopies & { readonly notes: readonly string[] }> {
+  const working: DeclaredCopies[] = [];
+  const notes: string[] = [];
+  for (const original of readByOthers(unit, survey)) {
+    const rendered = objects.find((each) => isObject(each, { group: "", ...original }));
+    const before = working.length;
+    for (const way of rendered === undefined ? [] : waysToDeclare(original, rendered))
+      if (working.length === before && !isKeelsonError(await attempt(way))) working.push(way);
+    if (working.length === before)
+      notes.push(
+        `an edit of the ${original.kind} ${idOf(original)} will not reach its copy ${SYSTEM_NAMESPACE}/${copyNameOf(original)}: declare that in a package`,
+      );
+  }
+  return {
+    objects: working.flatMap((each) => each.objects),
+    replacements: working.flatMap((each) => each.replacements),
+    notes,
+  };
+}
