@@ -41,17 +41,16 @@ import {
   requireHelm4,
 } from "./helm.ts";
 import { unusedIntegers } from "./integers.ts";
-import { buildKustomization } from "./kustomize.ts";
+import { loadKustomizedCharts, renderKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
-import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
+import { allMaskedWarning, isAllMaskedWarning } from "./masking-failure.ts";
+import { findNothing, hasLookupSecrets, withLookupStandIns, withoutLookupSecrets } from "./masking-lookups.ts";
 import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
 import { withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 const MAX_MESSAGE = 1500;
-const ALL_MASKED =
-  "all values of its objects are masked, because it does not render with other text in place of its secret values";
 
 /** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
@@ -130,7 +129,7 @@ export class Renderer {
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
-      finish(await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own), own, workspace),
+      finish({ objects: await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own) }, own, workspace),
     );
     return this.masked(rendered, found, context);
   }
@@ -146,22 +145,29 @@ export class Renderer {
   ): Promise<T> {
     const values = confidentialValues(found);
     if (values.length === 0 && context.hasLookedUp !== true) return rendered;
-    const first = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
-    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find nothing.
-    const isRejected = typeof first === "string" && context.client !== undefined && context.hasLookedUp !== false;
-    const twin = isRejected ? await this.#twin(found, { ...context, client: undefined, isUpgrade: false }) : first;
+    let twin = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
+    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find no secret, or as a
+    // last resort nothing, as in a first installation. The chart still sees the cluster's version and APIs.
+    const mayLookUp = context.client !== undefined && context.hasLookedUp !== false;
+    if (typeof twin === "string" && mayLookUp) twin = await this.#twin(found, context, withoutLookupSecrets);
+    if (typeof twin === "string" && mayLookUp)
+      twin = await this.#twin(found, { ...context, isUpgrade: false }, findNothing);
     const twins = typeof twin === "string" ? [] : twin && [...twin.objects, ...twin.hooks];
-    const warnings = (rendered.warnings ?? []).map((text) => (text === ALL_MASKED ? text : maskText(text, values)));
+    const warnings = (rendered.warnings ?? []).map((text) =>
+      isAllMaskedWarning(text) ? text : maskText(text, values),
+    );
     return {
       ...withMaskedObjects(rendered, { values, twins }),
-      warnings: typeof twin === "string" ? [...new Set([...warnings, ALL_MASKED])] : warnings,
+      warnings: typeof twin === "string" ? [...new Set([...warnings, allMaskedWarning(twin)])] : warnings,
     };
   }
 
   /** A package's chart as Helm loads it. */
   load(found: ValidPackage, signal: AbortSignal): Promise<LoadedChart> {
-    const { chart = "" } = found.descriptor.spec;
-    return this.#run(found, signal, (own, workspace) => loadChart({ ...own, chart }, workspace));
+    const { chart = "", kustomize } = found.descriptor.spec;
+    return this.#run(found, signal, async (own, workspace) =>
+      kustomize === undefined ? loadChart({ ...own, chart }, workspace) : loadKustomizedCharts({ ...own, kustomize }),
+    );
   }
 
   /** Whether a chart may render differently after new resource kinds are added to these API groups. Executes no templates. */
@@ -180,7 +186,7 @@ export class Renderer {
       const built = await this.#build(own, context, workspace);
       const rendered = {
         ...built,
-        ...(await finish(built.objects, { ...own, isTwin: context.isTwin === true }, workspace)),
+        ...(await finish(built, { ...own, isTwin: context.isTwin === true }, workspace)),
       };
       if (rendered.objects.length > 0 || built.objects.some(({ hooks }) => built.chart && hooks?.some(isRunEvent)))
         return rendered;
@@ -197,12 +203,16 @@ export class Renderer {
    * Also returns undefined if the package has no chart, kustomization or variables: patches only copy values verbatim, so
    * searching for the values is enough.
    */
-  async #twin(found: ValidPackage, context: MaskingContext): Promise<Rendered | string | undefined> {
+  async #twin(
+    found: ValidPackage,
+    context: MaskingContext,
+    mapLookup: (body: string) => string = withLookupStandIns,
+  ): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
     const { hasLookedUp = false, signal } = context;
     const isVerbatim = (chart ?? kustomize) === undefined && !substitutes(found.descriptor);
     if (isVerbatim || (!hasLookedUp && confidentialValues(found).length === 0)) return undefined;
-    const cluster = { ...context, mapLookup: withLookupStandIns, isTwin: true };
+    const cluster = { ...context, mapLookup, isTwin: true };
     return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
       return messageOf(error);
@@ -231,7 +241,7 @@ export class Renderer {
     const { chart, kustomize } = found.descriptor.spec;
     const manifests = manifestPaths(found.descriptor.spec, found.tree) ?? [];
     const input = { ...found, isRaw: substitutes(found.descriptor) };
-    if (kustomize !== undefined) return { objects: await buildKustomization({ ...input, kustomize }, workspace) };
+    if (kustomize !== undefined) return renderKustomization({ ...input, kustomize }, context, workspace);
     if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(input, path)) };
     if (!this.#hasHelm4) await requireHelm4(workspace);
     this.#hasHelm4 = true;
@@ -246,19 +256,19 @@ function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(render
 
 /** Applies patches and then variables, as Flux does, and separates a chart's hooks from its objects. */
 async function finish(
-  built: readonly ManifestObject[],
+  built: Built,
   found: TreePackage & { readonly isTwin?: boolean },
   workspace: Workspace,
 ): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
-  const { objects: patched, warnings } = await applyPatches(built, found, workspace);
+  const { objects: patched, warnings } = await applyPatches(built.objects, found, workspace);
   const { objects: all, ...rest } = substitutes(found.descriptor)
     ? withVariables(patched, found, found.isTwin === true)
     : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode };
-  if (spec.chart === undefined) {
+  if (spec.chart === undefined && built.chart === undefined) {
     // A manifest that no patch has touched still has its own warning.
     const unwarned = all.filter((object) => object.warnings.length === 0).flatMap(describeArgoHook);
     return {
@@ -268,15 +278,19 @@ async function finish(
       ...rest,
     };
   }
-  const isHook = (object: ManifestObject): boolean => object.hooks !== undefined && !isFromCrds(object);
+  const isHook = (object: ManifestObject): boolean =>
+    object.hooks !== undefined && (spec.chart === undefined || !isFromCrds(object));
   const releaseName = ownReleaseName(found.descriptor);
-  const ofChart: PackageRef = { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
+  // The objects of a kustomization's `helmCharts` belong to no release, so they get none of Helm's labels.
+  const ofChart: PackageRef =
+    spec.chart === undefined ? ref : { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
   const hooks = all.filter(isHook);
   const rollbackHooks = hooks.flatMap(({ hooks: events = [], kind, name }) =>
     events.filter((event) => event.endsWith("-rollback")).map((event) => `${event} ${kind} ${name}`),
   );
   const objects = all.filter((object) => !isHook(object)).map((object) => inPackage(object, ofChart));
   return {
+    ...rest,
     objects: lastOfEach(objects),
     hooks: hooks.filter((hook) => hook.hooks?.some(isRunEvent)),
     ...(rollbackHooks.length > 0 && { rollbackHooks }),
