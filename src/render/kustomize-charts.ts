@@ -12,7 +12,7 @@ import {
   type readKustomization,
   withSubcharts,
 } from "../source/index.ts";
-import type { RenderClient } from "./helm-reads.ts";
+import type { ChartContext } from "./helm.ts";
 import { rejectLeftovers } from "./leftovers.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -50,8 +50,11 @@ export function storedCharts(entries: readonly Entry[], tree: PackageFiles): rea
 }
 
 /** The cluster's version and APIs, as Argo CD passes them to kustomize. */
-export async function capabilitiesOf(client: RenderClient | undefined, { signal }: Workspace): Promise<Capabilities> {
-  if (client === undefined) return {};
+export async function capabilitiesOf(
+  { client, kubeVersion }: ChartContext,
+  { signal }: Workspace,
+): Promise<Capabilities> {
+  if (client === undefined) return kubeVersion === undefined ? {} : { kubeVersion };
   const server = parseJson((await client.raw("GET", "/version", { signal })).body);
   const apis = ((await client.discovery?.all(signal)) ?? []).flatMap(({ group, version, kind }) => [
     posix.join(group, version),

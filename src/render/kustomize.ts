@@ -23,6 +23,8 @@ interface KustomizedPackage {
   readonly folder: string;
   readonly tree: PackageFiles;
   readonly kustomize: string;
+  /** See `asWritten`. */
+  readonly isRaw?: boolean;
 }
 
 type Reads = ReturnType<typeof readKustomization>;
@@ -30,7 +32,7 @@ type Reads = ReturnType<typeof readKustomization>;
 /** Runs `kustomize build` on a folder of a package. With `helmCharts`, the result names the first of their charts. */
 export async function renderKustomization(
   found: KustomizedPackage,
-  { client }: ChartContext,
+  context: ChartContext,
   workspace: Workspace,
 ): Promise<Pick<RenderedChart, "objects"> & Partial<RenderedChart>> {
   const { folder, tree } = found;
@@ -45,7 +47,7 @@ export async function renderKustomization(
   const charts = storedCharts(reads.charts, tree);
   if (charts.length > 0) {
     await requireHelm4(workspace);
-    const capabilities = await capabilitiesOf(client, workspace);
+    const capabilities = await capabilitiesOf(context, workspace);
     await placeCharts(charts, { tree, copy: posix.join("package", place), capabilities }, workspace);
     flags.push("--enable-helm", `--helm-command=${commandOf(workspace.settings, "helm")}`);
   }
@@ -53,7 +55,7 @@ export async function renderKustomization(
     const objects = await parseOutput(
       await workspace.run("kustomize", ["build", `./package/${posix.join(place, posix.dirname(file))}`, ...flags]),
       `${folder}/${file}`,
-      { isHelm: charts.length > 0 },
+      { isHelm: charts.length > 0, isRaw: found.isRaw },
     );
     if (charts.length === 0) return { objects };
     const { chart, files } = asOneChart(charts, reads, tree);

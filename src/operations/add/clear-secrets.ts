@@ -4,8 +4,8 @@ import { documentsOf } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import { pathsAt } from "../../source/index.ts";
 
-/** Ciphertext of SOPS, and the placeholders of Helm, Flux and argocd-vault-plugin. */
-const NO_SECRET = /^ENC\[|\{\{|\$\{\w[^}]*\}|^<[^<>]+>$|^\s*$/;
+/** Ciphertext of SOPS, and the placeholders of Helm, Flux, argocd-vault-plugin, 1Password and vals. */
+const NO_SECRET = /^ENC\[|\{\{|\$\{\w[^}]*\}|^<[^<>]+>$|^op:\/\/|^ref\+|^\s*$/;
 
 /** Describes the first secret in clear text of a manifest, patch or kustomization. */
 export function describeClearSecret(bytes: Uint8Array): string | undefined {

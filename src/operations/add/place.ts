@@ -6,9 +6,10 @@ import { tmpdir } from "node:os";
 import { dirname, isAbsolute, join, relative } from "node:path";
 import { isAborted } from "../../errors/index.ts";
 import type { AddedFile } from "./chart.ts";
+import { downloadOf } from "./origin-record.ts";
 import { completeChart } from "./place-chart.ts";
 import { KustomizationPlacer } from "./place-kustomization.ts";
-import { COPIED, DOWNLOADED, Placement, type Placing } from "./placement.ts";
+import { DOWNLOADED, Placement, type Placing } from "./placement.ts";
 import { runGit } from "./remote-base.ts";
 
 export type { Placing } from "./placement.ts";
@@ -22,10 +23,13 @@ export interface Placed {
 }
 
 const CHART = "chart";
+/** Keeps the arguments of one command far below the system's limit. */
+const PATHS_AT_ONCE = 500;
 /** Many repositories ignore `*.tgz` or `charts`, so the package would be committed without its downloads. */
 const NOT_IGNORED = [
-  "# The package needs these files in Git.",
-  ...[CHART, COPIED, DOWNLOADED].flatMap((folder) => [`!/${folder}/`, `!/${folder}/**`]),
+  "# The package needs its downloads in Git.",
+  `!/${DOWNLOADED}/`,
+  `!/${DOWNLOADED}/**`,
   "!charts/",
   "!*.tgz",
   "!.*.origin",
@@ -86,24 +90,40 @@ export async function placeChart(
 }
 
 async function resultOf(placement: Placement): Promise<Omit<Placed, "paths">> {
-  const hidden = await firstIgnored(placement);
-  if (hidden !== undefined && existsSync(join(placement.folder, ".gitignore")))
-    placement.notes.add(`Git ignores ${hidden}, which the package needs: commit it with git add --force`);
-  else if (hidden !== undefined) placement.add({ path: ".gitignore", bytes: Buffer.from(NOT_IGNORED) });
-  return { files: [...placement.files].map(([path, bytes]) => ({ path, bytes })), notes: [...placement.notes] };
+  const { folder, files, notes } = placement;
+  const ignored = await ignoredByGit(placement);
+  // A copy stays ignored, because its original may be ignored for a secret in it.
+  const isDownload = (path: string): boolean =>
+    path.startsWith(`${DOWNLOADED}/`) || path.endsWith(".tgz") || downloadOf(path) !== undefined;
+  const includes = ignored.some(isDownload) && !existsSync(join(folder, ".gitignore"));
+  if (includes) placement.add({ path: ".gitignore", bytes: Buffer.from(NOT_IGNORED) });
+  const [first, ...others] = ignored.filter((path) => !includes || !isDownload(path));
+  if (first !== undefined)
+    notes.add(
+      `Git ignores ${first}${others.length === 0 ? "" : ` and ${others.length} more`} in the package: check for secrets, and commit the package with git add --force`,
+    );
+  return { files: [...files].map(([path, bytes]) => ({ path, bytes })), notes: [...notes] };
 }
 
-/** One of the package's files that Git would not commit. */
-async function firstIgnored({ files, folder, tools }: Placement): Promise<string | undefined> {
+/** The package's files that Git would not commit. */
+async function ignoredByGit({ files, folder, tools }: Placement): Promise<readonly string[]> {
   let existing = folder;
   while (!existsSync(existing)) existing = dirname(existing);
   const paths = [...files.keys()].map((path) => `./${relative(existing, join(folder, path))}`);
-  for (let at = 0; at < paths.length; at += 500) {
+  const ignored: string[] = [];
+  for (let at = 0; at < paths.length; at += PATHS_AT_ONCE) {
+    const args = [
+      "-c",
+      "core.quotePath=false",
+      "-C",
+      existing,
+      "check-ignore",
+      "--",
+      ...paths.slice(at, at + PATHS_AT_ONCE),
+    ];
     // Git fails if it ignores none, and outside a repository.
-    const listed = await runGit(["-C", existing, "check-ignore", "--", ...paths.slice(at, at + 500)], tools).catch(
-      (error: unknown) => (isAborted(error) ? Promise.reject(error) : ""),
-    );
-    if (listed !== "") return join(existing, listed.split("\n")[0] ?? "");
+    const listed = await runGit(args, tools).catch((error: unknown) => (isAborted(error) ? Promise.reject(error) : ""));
+    ignored.push(...listed.split("\n").filter(Boolean));
   }
-  return undefined;
+  return ignored.map((path) => relative(folder, join(existing, path)));
 }

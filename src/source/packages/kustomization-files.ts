@@ -166,7 +166,7 @@ class Walk {
   #readPlugin(file: string, configuration: string | Uint8Array, user: string): void {
     const values = valuesIn(configuration);
     const paths = pluginPaths(values);
-    if (stringifyJson(values).includes("HelmChartInflationGenerator"))
+    if (values.some((value) => stringifyJson(value ?? null).includes("HelmChartInflationGenerator")))
       throw rejected(file, "HelmChartInflationGenerator is not supported: use helmCharts");
     const field = pathsAt(values, "kind").includes("SecretGenerator") ? "secretGenerator.files" : "plugin";
     for (const written of paths)
