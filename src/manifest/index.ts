@@ -15,6 +15,7 @@ export { flatten } from "./flatten.ts";
 export { withLiveIgnoredFields } from "./ignored-fields.ts";
 export { imagesOf, versionOfObjects } from "./images.ts";
 export { Interner } from "./interner.ts";
+export { isBuiltIn } from "./keyed-lists.ts";
 export { describeLfsPointer } from "./lfs-pointer.ts";
 export { type LoadedText, loadDocument, loadText, MAX_FILE_BYTES } from "./load-text.ts";
 export { DocumentLines, lineOf } from "./locate.ts";
@@ -38,6 +39,7 @@ export type {
   Artifact,
   ContentChange,
   DocumentName,
+  Exclusion,
   FileWarning,
   IgnoredFile,
   ManifestIdentity,
@@ -55,3 +57,4 @@ export type { Document } from "./yaml/document.ts";
 export { lineAt } from "./yaml/document.ts";
 export { documentsOf, readDocuments } from "./yaml/documents.ts";
 export { describeMergeConflict, mergeConflictsIn } from "./yaml/index.ts";
+export { keyText, resolvePlain } from "./yaml/resolve.ts";

@@ -47,6 +47,7 @@ export { showRevision } from "./history/show.ts";
 export { importReleases } from "./import/import.ts";
 export { type Imported, type ImportedRelease, type ImportedUnit, type ImportReport, moves } from "./import/report.ts";
 export { importSecrets } from "./import/secrets.ts";
+export { checkAdded } from "./offline/check-added.ts";
 export { type ConfigMapNames, configMaps } from "./offline/config-maps.ts";
 export { images } from "./offline/images.ts";
 export { lint } from "./offline/lint.ts";

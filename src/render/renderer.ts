@@ -1,7 +1,16 @@
 import { posix } from "node:path";
 import { Limiter, systemClock } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
-import { describeArgoHook, inPackage, loadText, type ManifestObject, type PackageRef } from "../manifest/index.ts";
+import {
+  describeArgoHook,
+  Interner,
+  inPackage,
+  loadDocument,
+  loadText,
+  type ManifestObject,
+  type PackageRef,
+  readDocuments,
+} from "../manifest/index.ts";
 import { maskText, mistypedMarks, parseJson } from "../object/index.ts";
 import type { PackageFiles, ValidPackage } from "../source/index.ts";
 import {
@@ -14,6 +23,7 @@ import {
   manifestPaths,
   mayHaveEncodedCiphertext,
   ownReleaseName,
+  substitutes,
   withStandIns,
   withSubcharts,
 } from "../source/index.ts";
@@ -31,16 +41,16 @@ import {
   requireHelm4,
 } from "./helm.ts";
 import { unusedIntegers } from "./integers.ts";
-import { buildKustomization } from "./kustomize.ts";
+import { loadKustomizedCharts, renderKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
-import { hasLookupSecrets, withLookupStandIns } from "./masking-lookups.ts";
-import { contentOf, isRunEvent } from "./output.ts";
+import { allMaskedWarning, isAllMaskedWarning } from "./masking-failure.ts";
+import { findNothing, hasLookupSecrets, withLookupStandIns, withoutLookupSecrets } from "./masking-lookups.ts";
+import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
+import { withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 const MAX_MESSAGE = 1500;
-const ALL_MASKED =
-  "all values of its objects are masked, because it does not render with other text in place of its secret values";
 
 /** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
@@ -54,6 +64,8 @@ export interface Rendered extends Partial<RenderedChart> {
   /** Describes the chart's rollback hooks, such as `pre-rollback Job undo`. Keelson never runs these hooks. */
   readonly rollbackHooks?: readonly string[];
   readonly warnings: readonly string[];
+  /** The variables that stay as they are written, because `spec.substituteFrom` was not read. */
+  readonly unresolved?: readonly string[];
   /** Another render of the same input, without masks, if one was needed to find the generated values. */
   readonly second?: Pick<Rendered, "objects" | "hooks">;
 }
@@ -117,7 +129,7 @@ export class Renderer {
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
-      finish(await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own), own, workspace),
+      finish({ objects: await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own) }, own, workspace),
     );
     return this.masked(rendered, found, context);
   }
@@ -133,22 +145,29 @@ export class Renderer {
   ): Promise<T> {
     const values = confidentialValues(found);
     if (values.length === 0 && context.hasLookedUp !== true) return rendered;
-    const first = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
-    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find nothing.
-    const isRejected = typeof first === "string" && context.client !== undefined && context.hasLookedUp !== false;
-    const twin = isRejected ? await this.#twin(found, { ...context, client: undefined, isUpgrade: false }) : first;
+    let twin = context.isSearchOnly === true ? undefined : await this.#twin(found, context);
+    // A chart may reject the placeholder of a looked-up value, such as a certificate. Then let `lookup` find no secret, or as a
+    // last resort nothing, as in a first installation. The chart still sees the cluster's version and APIs.
+    const mayLookUp = context.client !== undefined && context.hasLookedUp !== false;
+    if (typeof twin === "string" && mayLookUp) twin = await this.#twin(found, context, withoutLookupSecrets);
+    if (typeof twin === "string" && mayLookUp)
+      twin = await this.#twin(found, { ...context, isUpgrade: false }, findNothing);
     const twins = typeof twin === "string" ? [] : twin && [...twin.objects, ...twin.hooks];
-    const warnings = (rendered.warnings ?? []).map((text) => (text === ALL_MASKED ? text : maskText(text, values)));
+    const warnings = (rendered.warnings ?? []).map((text) =>
+      isAllMaskedWarning(text) ? text : maskText(text, values),
+    );
     return {
       ...withMaskedObjects(rendered, { values, twins }),
-      warnings: typeof twin === "string" ? [...new Set([...warnings, ALL_MASKED])] : warnings,
+      warnings: typeof twin === "string" ? [...new Set([...warnings, allMaskedWarning(twin)])] : warnings,
     };
   }
 
   /** A package's chart as Helm loads it. */
   load(found: ValidPackage, signal: AbortSignal): Promise<LoadedChart> {
-    const { chart = "" } = found.descriptor.spec;
-    return this.#run(found, signal, (own, workspace) => loadChart({ ...own, chart }, workspace));
+    const { chart = "", kustomize } = found.descriptor.spec;
+    return this.#run(found, signal, async (own, workspace) =>
+      kustomize === undefined ? loadChart({ ...own, chart }, workspace) : loadKustomizedCharts({ ...own, kustomize }),
+    );
   }
 
   /** Whether a chart may render differently after new resource kinds are added to these API groups. Executes no templates. */
@@ -158,10 +177,17 @@ export class Renderer {
     return groups.some((group) => text.mayAskFor(group));
   }
 
-  #unmasked(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered> {
+  #unmasked(
+    found: ValidPackage,
+    context: ChartContext & { readonly isTwin?: boolean },
+    signal: AbortSignal,
+  ): Promise<Rendered> {
     return this.#run(found, signal, async (own, workspace) => {
       const built = await this.#build(own, context, workspace);
-      const rendered = { ...built, ...(await finish(built.objects, own, workspace)) };
+      const rendered = {
+        ...built,
+        ...(await finish(built, { ...own, isTwin: context.isTwin === true }, workspace)),
+      };
       if (rendered.objects.length > 0 || built.objects.some(({ hooks }) => built.chart && hooks?.some(isRunEvent)))
         return rendered;
       throw new KeelsonError(
@@ -174,15 +200,19 @@ export class Renderer {
   /**
    * Renders the package with placeholders for its secret inputs, and returns the result or the error message. Never store
    * or display the return value: the placeholders are derived from the secrets. Returns undefined if no input is secret.
-   * Also returns undefined if the package has neither a chart nor a kustomization: patches only copy values verbatim, so
+   * Also returns undefined if the package has no chart, kustomization or variables: patches only copy values verbatim, so
    * searching for the values is enough.
    */
-  async #twin(found: ValidPackage, context: MaskingContext): Promise<Rendered | string | undefined> {
+  async #twin(
+    found: ValidPackage,
+    context: MaskingContext,
+    mapLookup: (body: string) => string = withLookupStandIns,
+  ): Promise<Rendered | string | undefined> {
     const { chart, kustomize } = found.descriptor.spec;
     const { hasLookedUp = false, signal } = context;
-    if ((chart ?? kustomize) === undefined || (!hasLookedUp && confidentialValues(found).length === 0))
-      return undefined;
-    const cluster = { ...context, mapLookup: withLookupStandIns };
+    const isVerbatim = (chart ?? kustomize) === undefined && !substitutes(found.descriptor);
+    if (isVerbatim || (!hasLookedUp && confidentialValues(found).length === 0)) return undefined;
+    const cluster = { ...context, mapLookup, isTwin: true };
     return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
       return messageOf(error);
@@ -210,8 +240,9 @@ export class Renderer {
   async #build(found: TreePackage, context: ChartContext, workspace: Workspace): Promise<Built> {
     const { chart, kustomize } = found.descriptor.spec;
     const manifests = manifestPaths(found.descriptor.spec, found.tree) ?? [];
-    if (kustomize !== undefined) return { objects: await buildKustomization({ ...found, kustomize }, workspace) };
-    if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(found, path)) };
+    const input = { ...found, isRaw: substitutes(found.descriptor) };
+    if (kustomize !== undefined) return renderKustomization({ ...input, kustomize }, context, workspace);
+    if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(input, path)) };
     if (!this.#hasHelm4) await requireHelm4(workspace);
     this.#hasHelm4 = true;
     return renderChart({ ...found, chart }, context, workspace);
@@ -223,27 +254,43 @@ function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(render
   return { ...rendered, objects: all.slice(0, rendered.objects.length), hooks: all.slice(rendered.objects.length) };
 }
 
-/** Applies patches, and separates a chart's hooks from its objects. */
-async function finish(built: readonly ManifestObject[], found: TreePackage, workspace: Workspace): Promise<Rendered> {
+/** Applies patches and then variables, as Flux does, and separates a chart's hooks from its objects. */
+async function finish(
+  built: Built,
+  found: TreePackage & { readonly isTwin?: boolean },
+  workspace: Workspace,
+): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
-  const { objects: all, warnings } = await applyPatches(built, found, workspace);
+  const { objects: patched, warnings } = await applyPatches(built.objects, found, workspace);
+  const { objects: all, ...rest } = substitutes(found.descriptor)
+    ? withVariables(patched, found, found.isTwin === true)
+    : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode };
-  if (spec.chart === undefined) {
+  if (spec.chart === undefined && built.chart === undefined) {
     // A manifest that no patch has touched still has its own warning.
     const unwarned = all.filter((object) => object.warnings.length === 0).flatMap(describeArgoHook);
-    return { objects: all.map((object) => inPackage(object, ref)), hooks: [], warnings: [...warnings, ...unwarned] };
+    return {
+      objects: all.map((object) => inPackage(object, ref)),
+      hooks: [],
+      warnings: [...warnings, ...unwarned],
+      ...rest,
+    };
   }
-  const isHook = (object: ManifestObject): boolean => object.hooks !== undefined && !isFromCrds(object);
+  const isHook = (object: ManifestObject): boolean =>
+    object.hooks !== undefined && (spec.chart === undefined || !isFromCrds(object));
   const releaseName = ownReleaseName(found.descriptor);
-  const ofChart: PackageRef = { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
+  // The objects of a kustomization's `helmCharts` belong to no release, so they get none of Helm's labels.
+  const ofChart: PackageRef =
+    spec.chart === undefined ? ref : { ...ref, isChart: true, ...(releaseName !== undefined && { releaseName }) };
   const hooks = all.filter(isHook);
   const rollbackHooks = hooks.flatMap(({ hooks: events = [], kind, name }) =>
     events.filter((event) => event.endsWith("-rollback")).map((event) => `${event} ${kind} ${name}`),
   );
   const objects = all.filter((object) => !isHook(object)).map((object) => inPackage(object, ofChart));
   return {
+    ...rest,
     objects: lastOfEach(objects),
     hooks: hooks.filter((hook) => hook.hooks?.some(isRunEvent)),
     ...(rollbackHooks.length > 0 && { rollbackHooks }),
@@ -268,16 +315,24 @@ function describeMistypedMarks({ kind, name, annotations }: ManifestObject): rea
   return mistypedMarks({ annotations }).map(({ message }) => `${kind} ${name}: ${message}`);
 }
 
-function loadManifests({ folder, tree }: TreePackage, path: string): readonly ManifestObject[] {
+function loadManifests(
+  { folder, tree, isRaw }: TreePackage & { readonly isRaw: boolean },
+  path: string,
+): readonly ManifestObject[] {
+  const file = posix.join(folder, path);
   const {
     objects,
     problems: [problem],
-  } = loadText(contentOf(tree, path), posix.join(folder, path));
+  } = loadText(contentOf(tree, path), file);
   if (problem !== undefined)
     throw new KeelsonError(problem.code, `${problem.file}:${problem.line ?? 1}: ${problem.message}`);
   if (objects.length === 0)
     throw new KeelsonError("InvalidManifest", `${path} has no objects: restore it, or remove it from the list`);
-  return objects;
+  if (!isRaw) return objects;
+  const interner = new Interner();
+  return [...readDocuments(contentOf(tree, path))].flatMap((each) =>
+    asWritten(loadDocument(each, file, interner).objects, each),
+  );
 }
 
 /** Adds the source of each value to a template error. Helm sees only the merged values, so it cannot say which file to fix. */

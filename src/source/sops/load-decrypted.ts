@@ -4,7 +4,7 @@ import { maskText } from "../../object/index.ts";
 import type { FileSystem } from "../directory/file-system.ts";
 import { type LoadedFile, type LoadOptions, loadFile } from "../directory/load-file.ts";
 import { isTree, type PackageFile } from "../directory/package-tree.ts";
-import type { ScannedFile } from "../directory/scan.ts";
+import type { ScannedFile } from "../directory/scan-result.ts";
 import { contentOf, type Format, mayBeEncrypted, splitCiphertext } from "./ciphertext.ts";
 import { describeCiphertext } from "./hidden-ciphertext.ts";
 import type { Plaintext, Use } from "./plaintext.ts";
@@ -14,7 +14,7 @@ import type { SopsOptions } from "./run-sops.ts";
 type Outcome = Plaintext | KeelsonError | "plain";
 
 /** A package file that has been decrypted. */
-export interface DecryptedFile extends PackageFile {
+export interface DecryptedFile extends PackageFile, Pick<Plaintext, "stored"> {
   /** The values that were encrypted. */
   readonly decrypted: readonly string[];
   readonly format: Format;
@@ -147,7 +147,8 @@ function withOutcomes(loaded: LoadedFile, path: string, byPath: ReadonlyMap<stri
  */
 function memberOf(file: PackageFile, name: string, outcome: Outcome = "plain"): PackageFile | DecryptedFile {
   if (outcome === "plain") return file;
-  if (!isKeelsonError(outcome)) return { ...file, decrypted: outcome.values, format: outcome.format };
+  if (!isKeelsonError(outcome))
+    return { ...file, decrypted: outcome.values, format: outcome.format, stored: outcome.stored };
   const fail = (): never => {
     throw new KeelsonError(outcome.code, `${name}: ${outcome.message}`);
   };
