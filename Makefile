@@ -94,8 +94,8 @@ package-programs:
 	@tools/programs kustomize >/dev/null || [ $$? -eq 3 ] || [ "$$CI" != true ]
 	@tools/debian-packages "shell completion and guides" zsh=zsh fish=fish jq=jq || [ $$? -eq 3 ] || [ "$$CI" != true ]
 
-bench: build-program control-plane-build ## regenerate bench/RESULTS.md on Node.js 24, about 70 minutes
-	tools/node24 bench/bench.mjs
+bench: build-program control-plane-build test-programs ## regenerate bench/RESULTS.md on Node.js 24, or only PARTS of it; each takes at most 40 minutes
+	tools/node24 bench/bench.mjs $(if $(PARTS),--only $(PARTS))
 
 fuzz: build-program ## a million mutated manifests, or INPUTS of them: none may throw or take longer than a second
 	node tools/fuzz-reader.mjs $(or $(INPUTS),1000000) $(SEED)

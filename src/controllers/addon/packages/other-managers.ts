@@ -138,7 +138,14 @@ export function stepsToStop({ kind, namespace, name, isForbidden }: OtherManager
   if (isForbidden) return `allow Keelson to ${verbs[0]} ${resource}.${group}, as keelson rbac prints it`;
   if (kind !== "Application")
     return `suspend it before you delete it or remove anything from its source: kubectl patch ${kind.toLowerCase()} ${name} -n ${namespace} ${SUSPEND_FLAGS}`;
-  return "add Prune=false,Delete=false to the annotation argocd.argoproj.io/sync-options of every object in its status.resources; annotate it with argocd.argoproj.io/skip-reconcile=true; remove it from its parent or generator, or else delete it; then clear all its finalizers";
+  return [
+    "add Prune=false,Delete=false to the annotation argocd.argoproj.io/sync-options of every object in its status.resources",
+    // Otherwise the set removes the annotation, and the Application's deletion runs its delete hooks.
+    "if an ApplicationSet generates it, list argocd.argoproj.io/skip-reconcile in the set's spec.preservedFields.annotations",
+    "annotate it with argocd.argoproj.io/skip-reconcile=true",
+    "remove it from its parent or generator, or else delete it",
+    "then clear all its finalizers",
+  ].join("; ");
 }
 
 function nameOfManager({ kind, namespace, name }: ManagerMark): string {
