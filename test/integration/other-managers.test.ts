@@ -53,14 +53,14 @@ describeWithControlPlane("an object that has another manager", (plane) => {
     await daemon.statusWhere("it waits", (status) => JSON.stringify(status).includes("waits for another manager"));
     await tool.stop();
     await eventually("it is taken over", isOnlyOurs);
-    await tool.apply("a", data);
+    await tool.apply("a", { ...data, theirs: "1" });
     await eventually("it is taken over again", isOnlyOurs);
 
     daemon.write("p/keelson.yaml", filesOf("late", "", "Unmanaged")["p/keelson.yaml"] ?? "");
     await eventually("it is orphaned", async () => !JSON.stringify(await tool.read("a")).includes("keelson"));
     // Flux applies an object only if that changes it, as the missing labels do.
     const orphan = await tool.read("a");
-    expect([orphan.metadata.labels ?? {}, orphan.data]).toEqual([{}, data]);
+    expect([orphan.metadata.labels ?? {}, orphan.data]).toEqual([{}, { ...data, theirs: "1" }]);
   });
 
   it("is a warning in a daemon's status as soon as Flux applies an object of a plain add-on", async () => {

@@ -9,6 +9,9 @@ import { chart, inFolder, kustomization, manifests, namespaceNamed, packageOf, v
 const OPTIONS = "argocd.argoproj.io/sync-options";
 const SKIP = "argocd.argoproj.io/skip-reconcile";
 const KINDS = "deployments,configmaps,secrets,persistentvolumeclaims,roles";
+/** The steps that the test follows, in their order. */
+const STEPS =
+  /Prune=false,Delete=false.*status\.resources.*preservedFields\.annotations.*skip-reconcile=true.*parent or generator.*finalizers/;
 
 type Cluster = Peers & { readonly argo: Argo };
 
@@ -53,7 +56,10 @@ const OWNERS: Readonly<Record<string, Owner>> = {
   },
   set: {
     async create({ argo }, names) {
-      const template = argo.application("{{name}}", "{{name}}", { path: "{{name}}" });
+      const application = argo.application("{{name}}", "{{name}}", { path: "{{name}}" });
+      // The parent's children have Argo CD's default, a client-side apply.
+      const syncPolicy = { automated: { prune: true, selfHeal: true }, syncOptions: ["ServerSideApply=true"] };
+      const template = { ...application, spec: { ...application.spec, syncPolicy } };
       await argo.apply(argo.applicationSet("set", [{ list: { elements: names.map((name) => ({ name })) } }], template));
     },
     allowSkipping: (cluster) => patchSet(cluster, { preservedFields: { annotations: [SKIP] } }),
@@ -131,7 +137,7 @@ for (const tracking of ["annotation", "label"] as const) {
           return output;
         };
 
-        await expectWait();
+        expect(await expectWait()).toMatch(STEPS);
 
         const resources = await resourcesOf(cluster, names);
         for (const resource of resources)
@@ -175,3 +181,42 @@ for (const tracking of ["annotation", "label"] as const) {
     { tracking },
   );
 }
+
+describeWithArgo(
+  "leaving Argo CD, which has overwritten a chart's instance label",
+  (peers) => {
+    it("restores the label without an upgrade, and warns if the Application returns", async () => {
+      const cluster = peers();
+      const { argo, plane, site } = cluster;
+      const terminal = cluster.newTerminal();
+      await site.publishChart(chart("web"));
+      const source = { repoURL: site.chartsUrl, chart: "web", targetRevision: "1.0.0", helm: { releaseName: "shop" } };
+      const application = argo.application("production-shop", "shop", source);
+      await argo.apply(namespaceNamed("shop"), volumeFor("shop"), application);
+      await argo.synced("production-shop");
+      const before = await fingerprints(plane, ["shop"]);
+      const instance = async (): Promise<string | undefined> =>
+        (await plane.kubectlJson("get", "deployment", "web", "-n", "shop")).metadata.labels?.[
+          "app.kubernetes.io/instance"
+        ];
+      expect(await instance()).toBe("production-shop");
+      terminal.write(packageOf("shop", { chart: "chart" }, inFolder("chart", chart("web"))));
+      expect((await terminal.attempt("keelson apply --yes")).output).toContain("argocd/production-shop manages");
+
+      for (const resource of await resourcesOf(cluster, ["production-shop"]))
+        await plane.kubectl("annotate", ...resource, `${OPTIONS}=Prune=false,Delete=false`);
+      const target = ["application", "production-shop", "-n", ARGO_NAMESPACE];
+      await plane.kubectl("annotate", ...target, `${SKIP}=true`);
+      await plane.kubectl("delete", ...target, "--wait=false");
+      await plane.kubectl("patch", ...target, "--type=merge", "-p", '{"metadata":{"finalizers":null}}');
+      await terminal.run("keelson apply --yes");
+
+      expect(await fingerprints(plane, ["shop"])).toEqual(before);
+      expect(await instance()).toBe("shop");
+      await argo.apply(application);
+      await argo.synced("production-shop");
+      expect((await terminal.attempt("keelson plan")).output).toMatch(/argocd\/production-shop manages .* too/);
+    });
+  },
+  { tracking: "label" },
+);

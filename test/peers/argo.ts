@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { type ApiObject, eventually, FixtureError, findFreePorts } from "../control-plane/index.ts";
 import type { Surroundings } from "./flux.ts";
 import { applyAll, find, installCrds, type Manifest } from "./manifests.ts";
-import { PATIENCE } from "./processes.ts";
+import { PATIENCE, type Server } from "./processes.ts";
 
 export const ARGO_NAMESPACE = "argocd";
 
@@ -36,10 +36,14 @@ export class Argo {
     this.#on = surroundings;
   }
 
-  async install({ tracking = "annotation", settings }: ArgoOptions): Promise<void> {
-    if (process.env.KEELSON_ISOLATED_NETWORK !== readlinkSync("/proc/self/ns/net")) {
-      throw new FixtureError("Argo CD listens on every address: run the tests with tools/peers/isolated");
-    }
+  async install(options: ArgoOptions): Promise<void> {
+    const servers = await argoServers(this.#on, this.#on.plane.kubeconfigPath);
+    await this.configure(options);
+    for (const [name, server] of Object.entries(servers)) await this.#on.processes.start(name, server);
+  }
+
+  /** Creates the CRDs, the settings and the default project. */
+  async configure({ tracking = "annotation", settings }: ArgoOptions): Promise<void> {
     const { plane, programs } = this.#on;
     await installCrds(plane, ARGO_NAMESPACE, join(programs, "crds.yaml"));
     await plane.kubectl("apply", "--server-side", "-n", ARGO_NAMESPACE, "-f", join(programs, "argocd-cm.yaml"));
@@ -60,7 +64,6 @@ export class Argo {
       { apiVersion: "v1", kind: "Secret", metadata: named("argocd-secret"), stringData },
       { apiVersion: API_VERSION, kind: "AppProject", metadata: named("default"), spec },
     );
-    await this.#startServers();
   }
 
   /**
@@ -127,54 +130,69 @@ export class Argo {
       await eventually(`the Application ${name} is ${state}`, probe, PATIENCE);
     }
   }
+}
 
-  async #startServers(): Promise<void> {
-    const { plane, processes, programs } = this.#on;
-    const [redis = 0, repo = 0, controller = 0, sets = 0, ...spare] = await findFreePorts(8);
-    const local = (port = spare.pop()): string => `127.0.0.1:${port}`;
-    const command = [join(programs, "bin/redis-server"), "--bind", "127.0.0.1", "--port", `${redis}`, "--save", ""];
-    await processes.start("redis", { command, port: redis });
-    const cluster = [`--kubeconfig=${plane.kubeconfigPath}`, `--namespace=${ARGO_NAMESPACE}`];
-    await this.#start("repo-server", repo, [
+/**
+ * Argo CD's servers by name, in the order in which to start them.
+ *
+ * @throws FixtureError outside `tools/peers/isolated`
+ */
+export async function argoServers(on: Surroundings, kubeconfigPath: string): Promise<Readonly<Record<string, Server>>> {
+  if (process.env.KEELSON_ISOLATED_NETWORK !== readlinkSync("/proc/self/ns/net")) {
+    throw new FixtureError("Argo CD listens on every address: run the tests with tools/peers/isolated");
+  }
+  const [redis = 0, repo = 0, controller = 0, sets = 0, metrics, commits, webhook] = await findFreePorts(7);
+  const cluster = [`--kubeconfig=${kubeconfigPath}`, `--namespace=${ARGO_NAMESPACE}`];
+  const server = (name: string, port: number, flags: readonly string[]): Record<string, Server> => ({
+    [name]: { command: [linkFor(name, on), ...flags], port, environment: environmentFor(kubeconfigPath, on) },
+  });
+  return {
+    redis: {
+      command: [join(on.programs, "bin/redis-server"), "--bind", "127.0.0.1", "--port", `${redis}`, "--save", ""],
+      port: redis,
+    },
+    ...server("repo-server", repo, [
       "--address=127.0.0.1",
       `--port=${repo}`,
       "--metrics-address=127.0.0.1",
-      `--metrics-port=${spare.pop()}`,
-      `--redis=${local(redis)}`,
-    ]);
-    await this.#start("application-controller", controller, [
+      `--metrics-port=${metrics}`,
+      `--redis=127.0.0.1:${redis}`,
+    ]),
+    ...server("application-controller", controller, [
       ...cluster,
-      `--redis=${local(redis)}`,
-      `--repo-server=${local(repo)}`,
-      `--commit-server=${local()}`,
+      `--redis=127.0.0.1:${redis}`,
+      `--repo-server=127.0.0.1:${repo}`,
+      `--commit-server=127.0.0.1:${commits}`,
       `--metrics-port=${controller}`,
-    ]);
-    await this.#start("applicationset-controller", sets, [
+    ]),
+    ...server("applicationset-controller", sets, [
       ...cluster,
-      `--argocd-repo-server=${local(repo)}`,
-      `--probe-addr=${local(sets)}`,
+      `--argocd-repo-server=127.0.0.1:${repo}`,
+      `--probe-addr=127.0.0.1:${sets}`,
       "--metrics-addr=0",
-      `--webhook-addr=${local()}`,
-    ]);
-  }
+      `--webhook-addr=127.0.0.1:${webhook}`,
+    ]),
+  };
+}
 
-  /** One program contains all of Argo CD's servers. Its name selects one, and is also that one's default field manager. */
-  async #start(server: string, port: number, flags: readonly string[]): Promise<void> {
-    const { plane, processes, programs } = this.#on;
-    const folder = processes.folder("argo");
-    const link = join(processes.folder("bin"), `argocd-${server}`);
-    symlinkSync(join(programs, "bin/argocd"), link);
-    const environment = {
-      // Argo CD renders with the Helm 3 in that folder.
-      PATH: `${join(programs, "bin")}${delimiter}${process.env.PATH}`,
-      KUBECONFIG: plane.kubeconfigPath,
-      ARGOCD_FAKE_IN_CLUSTER: "true",
-      ARGOCD_GPG_ENABLED: "false",
-      ARGOCD_TLS_DATA_PATH: folder,
-      ARGOCD_SSH_DATA_PATH: folder,
-      ARGOCD_PLUGINSOCKFILEPATH: processes.folder("plugins"),
-      ARGOCD_ASK_PASS_SOCK: join(folder, "ask.sock"),
-    };
-    await processes.start(server, { command: [link, ...flags], port, environment });
-  }
+/** One program contains all of Argo CD's servers. Its name selects one, and is also that one's default field manager. */
+function linkFor(server: string, { processes, programs }: Surroundings): string {
+  const link = join(processes.folder("bin"), `argocd-${server}`);
+  symlinkSync(join(programs, "bin/argocd"), link);
+  return link;
+}
+
+function environmentFor(kubeconfigPath: string, { processes, programs }: Surroundings): Record<string, string> {
+  const folder = processes.folder("argo");
+  return {
+    // Argo CD renders with the Helm 3 in that folder.
+    PATH: `${join(programs, "bin")}${delimiter}${process.env.PATH}`,
+    KUBECONFIG: kubeconfigPath,
+    ARGOCD_FAKE_IN_CLUSTER: "true",
+    ARGOCD_GPG_ENABLED: "false",
+    ARGOCD_TLS_DATA_PATH: folder,
+    ARGOCD_SSH_DATA_PATH: folder,
+    ARGOCD_PLUGINSOCKFILEPATH: processes.folder("plugins"),
+    ARGOCD_ASK_PASS_SOCK: join(folder, "ask.sock"),
+  };
 }

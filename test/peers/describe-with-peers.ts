@@ -1,10 +1,9 @@
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach } from "vitest";
 import { type ControlPlane, describeWithControlPlane, FixtureError, repositoryRoot } from "../control-plane/index.ts";
 import { Argo, type ArgoOptions } from "./argo.ts";
 import { Flux, type Surroundings } from "./flux.ts";
-import { Processes } from "./processes.ts";
+import { findPrograms, Processes } from "./processes.ts";
 import { Site } from "./site.ts";
 import { Terminal } from "./terminal.ts";
 
@@ -74,11 +73,4 @@ function describeWithPeer<T>(
       return peers;
     });
   });
-}
-
-function findPrograms(peer: string): string {
-  const tool = join(repositoryRoot, "tools/peers/programs");
-  const { status, stdout, stderr } = spawnSync(tool, [peer, "--where"], { encoding: "utf8" });
-  if (status !== 0) throw new FixtureError(`${stderr.trim()}: run tools/peers/programs ${peer}`);
-  return stdout.trim();
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Component } from "../control-plane/component.ts";
 import { type ApiObject, type ControlPlane, eventually, FixtureError, findFreePorts } from "../control-plane/index.ts";
 import { applyAll, type Files, find, installCrds, type Manifest } from "./manifests.ts";
-import { PATIENCE, type Processes } from "./processes.ts";
+import { PATIENCE, type Processes, type Server } from "./processes.ts";
 import type { Site } from "./site.ts";
 
 export const FLUX_NAMESPACE = "flux-system";
@@ -50,20 +50,8 @@ export class Flux {
       declare({ apiVersion, kind: "GitRepository", name: "site" }, { url: site.url, ref: { branch: "main" } }),
       declare({ apiVersion, kind: "HelmRepository", name: "charts" }, { url: site.chartsUrl }),
     );
-    const [storage, ...ports] = await findFreePorts(4);
-    const address = `127.0.0.1:${storage}`;
-    const folder = this.#on.processes.folder("artifacts");
-    const flags = {
-      "source-controller": [`--storage-path=${folder}`, `--storage-addr=${address}`, `--storage-adv-addr=${address}`],
-      "kustomize-controller": ["--requeue-dependency=1s"],
-      "helm-controller": ["--requeue-dependency=1s"],
-    };
-    for (const [index, [name, own]] of Object.entries(flags).entries()) {
-      const port = ports[index] ?? 0;
-      const command = [join(programs, name), "--metrics-addr=0", `--health-addr=127.0.0.1:${port}`, ...own];
-      const environment = { KUBECONFIG: plane.kubeconfigPath, RUNTIME_NAMESPACE: FLUX_NAMESPACE };
-      this.#controllers.push(await this.#on.processes.start(name, { command, port, environment }));
-    }
+    for (const [name, server] of Object.entries(await fluxServers(this.#on, plane.kubeconfigPath)))
+      this.#controllers.push(await this.#on.processes.start(name, server));
   }
 
   /** Kills the controllers, as `flux uninstall` does first. */
@@ -144,6 +132,30 @@ export class Flux {
     };
     await eventually(claim, probe, PATIENCE);
   }
+}
+
+/** Flux's controllers by name, in the order in which to start them. */
+export async function fluxServers(
+  { processes, programs }: Surroundings,
+  kubeconfigPath: string,
+): Promise<Readonly<Record<string, Server>>> {
+  const [storage, source = 0, kustomize = 0, helm = 0] = await findFreePorts(4);
+  const controller = (name: string, port: number, flags: readonly string[]): Record<string, Server> => ({
+    [name]: {
+      command: [join(programs, name), "--metrics-addr=0", `--health-addr=127.0.0.1:${port}`, ...flags],
+      port,
+      environment: { KUBECONFIG: kubeconfigPath, RUNTIME_NAMESPACE: FLUX_NAMESPACE },
+    },
+  });
+  return {
+    ...controller("source-controller", source, [
+      `--storage-path=${processes.folder("artifacts")}`,
+      `--storage-addr=127.0.0.1:${storage}`,
+      `--storage-adv-addr=127.0.0.1:${storage}`,
+    ]),
+    ...controller("kustomize-controller", kustomize, ["--requeue-dependency=1s"]),
+    ...controller("helm-controller", helm, ["--requeue-dependency=1s"]),
+  };
 }
 
 function declare(head: { apiVersion: string; kind: string; name: string; namespace?: string }, spec: object): Manifest {

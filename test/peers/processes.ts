@@ -1,9 +1,12 @@
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { repositoryRoot } from "../control-plane/binaries.ts";
 import { Component } from "../control-plane/component.ts";
+import { FixtureError } from "../control-plane/errors.ts";
 import { Watchdog } from "../control-plane/watchdog.ts";
 
 /** Long enough for a controller on a busy machine. */
@@ -12,7 +15,8 @@ export const PATIENCE: { readonly timeoutMs: number; readonly intervalMs: number
   intervalMs: 400,
 };
 
-interface Server {
+/** How to start a server. */
+export interface Server {
   readonly command: readonly string[];
   /** It is ready once this port accepts connections. */
   readonly port: number;
@@ -29,6 +33,7 @@ export class Processes {
 
   constructor(logs: string) {
     this.logs = logs;
+    rmSync(logs, { recursive: true, force: true });
     mkdirSync(logs, { recursive: true });
   }
 
@@ -71,4 +76,12 @@ async function isListening(port: number): Promise<boolean> {
   } finally {
     socket.destroy();
   }
+}
+
+/** The folder with a peer's programs. @throws FixtureError if they are not installed */
+export function findPrograms(peer: "flux" | "argo"): string {
+  const tool = join(repositoryRoot, "tools/peers/programs");
+  const { status, stdout, stderr } = spawnSync(tool, [peer, "--where"], { encoding: "utf8" });
+  if (status !== 0) throw new FixtureError(`${stderr.trim()}: run tools/peers/programs ${peer}`);
+  return stdout.trim();
 }

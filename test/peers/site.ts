@@ -1,6 +1,6 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync } from "node:fs";
+import { copyFileSync, mkdirSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -70,6 +70,16 @@ export class Site {
     const folder = this.#processes.folder("chart");
     writeFiles(folder, files);
     await this.#run("helm", ["package", folder, "--destination", this.#charts]);
+    await this.#index();
+  }
+
+  /** Adds a packaged chart to the chart repository. */
+  async publishArchive(path: string): Promise<void> {
+    copyFileSync(path, join(this.#charts, basename(path)));
+    await this.#index();
+  }
+
+  async #index(): Promise<void> {
     await this.#run("helm", ["repo", "index", this.#charts, "--url", this.chartsUrl]);
   }
 
