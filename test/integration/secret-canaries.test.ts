@@ -215,3 +215,80 @@ describeWithControlPlane("a secret value", (plane) => {
     await outputs();
   });
 });
+
+const WITH_VARIABLES = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: substituted, labels: {a: "\${LABEL:=a}"}}
+data: {open: "visible-\${V}", upper: "\${FROM^^}", part: "\${FROM:0:7}", replaced: "\${INLINE//-/.}"}
+`;
+const ENCRYPTED_WITH_VARIABLES = `apiVersion: v1
+kind: ConfigMap
+metadata: {name: encrypted}
+data: {v: "canary-\${V}-in-a-file"}
+`;
+
+describeWithControlPlane("a secret variable", (plane) => {
+  it.skipIf(!hasPrograms("sops", "age-keygen"))("is in no output", { timeout: 120_000 }, async () => {
+    const admin = await Admin.of(plane());
+    const station = new Workstation();
+    onTestFinished(() => admin.close());
+    onTestFinished(() => station.remove());
+    await admin.create("/api/v1/namespaces", { metadata: { name: "keelson-system" } });
+    const secret = { metadata: { name: "site" }, stringData: { FROM: "canary-7-from" } };
+    await admin.create("/api/v1/namespaces/keelson-system/secrets", secret);
+    const encrypted = await station.encrypt(ENCRYPTED_WITH_VARIABLES, { only: "^data$" });
+    const version = async (V: string, manifest = WITH_VARIABLES): Promise<string> => {
+      const substituteFrom = [{ kind: "Secret", name: "site" }];
+      const spec = { manifests: ["."], substitute: { V, INLINE: `canary-8-${V}` }, substituteFrom };
+      const descriptor = await station.encrypt(addonDescriptor("app", {}, spec), { only: "^INLINE$" });
+      return folderOf(inFolder("app", { "keelson.yaml": descriptor, "a.yaml": manifest, "b.yaml": encrypted }));
+    };
+    const state = folderOf();
+    const environment = {
+      PATH: process.env.PATH ?? "",
+      HOME: station.home,
+      SOPS_AGE_KEY_FILE: await station.ageKey(),
+      KUBECONFIG: plane().kubeconfigFor("keelson"),
+      KEELSON_STATE_DIR: state,
+    };
+    const lines: string[] = [];
+    const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close() {} }, level: "debug" });
+    const check = async (line: string, about: RegExp): Promise<void> => {
+      const { out, err } = await runCli(line.split(" "), { environment, operations, log });
+      expect.soft((out + err).match(CANARY) ?? [], line).toEqual([]);
+      expect.soft(out + err, line).toMatch(about);
+    };
+    const two = await version("two");
+    const rejected = await version("two", WITH_VARIABLES.replace("LABEL:=a}", "FROM^^} is not valid"));
+
+    await check(`apply ${await version("one")}`, /created/);
+    await check(`render ${two}/app`, /visible-two/);
+    for (const format of ["table", "markdown", "json"]) await check(`plan ${two} -o ${format}`, /visible-two/);
+    await check(`apply ${two}`, /configured/);
+    expect([
+      (await admin.get(`${CORE}/configmaps/substituted`))?.data,
+      (await admin.get(`${CORE}/configmaps/encrypted`))?.data,
+    ]).toEqual([
+      { open: "visible-two", upper: "CANARY-7-FROM", part: "canary-", replaced: "canary.8.two" },
+      { v: "canary-two-in-a-file" },
+    ]);
+    for (const line of [
+      "diff 1 2",
+      "diff 1 2 -o json",
+      "show 1 -o yaml",
+      "show 2 -o json",
+      "rollback app 1 --dry-run",
+      "audit -o json",
+    ])
+      await check(line, /visible-/);
+    await check(`plan ${rejected} -o json`, /Invalid value/);
+    await check(`apply ${rejected}`, /Invalid value/);
+    await check("status app -o json", /Invalid value/);
+    const stored = [
+      await admin.list("/api/v1/events"),
+      await admin.list("/api/v1/namespaces/keelson-system/configmaps"),
+    ];
+    const written = lines.join("") + readFileSync(join(state, "audit.jsonl"), "utf8") + JSON.stringify(stored);
+    expect(written.match(CANARY) ?? []).toEqual([]);
+  });
+});
