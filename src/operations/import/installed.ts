@@ -3,6 +3,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import { type ClusterObjects, type Declaration, UNDECLARED } from "./declaration.ts";
 import { fluxDeclaration } from "./flux.ts";
 import { k3sDeclaration } from "./k3s.ts";
+import { FLUX_CHARTS } from "./kustomizations/own-objects.ts";
 import type { ListedRelease, ReleaseName } from "./releases.ts";
 import { type SplitValues, splitValues } from "./values.ts";
 
@@ -25,6 +26,8 @@ export async function readInstalled(listed: ListedRelease, cluster: ClusterObjec
   const { deployed: revision, newest } = listed.release;
   if (revision === undefined)
     throw new KeelsonError("Refused", `it is ${newest.info.status}, and no revision of it is deployed`);
+  if (FLUX_CHARTS.includes(revision.chart.metadata.name))
+    throw new KeelsonError("Refused", "it installs Flux, so its package would bring Flux back");
   const declared = (await fluxDeclaration(listed, cluster)) ?? (await k3sDeclaration(listed, cluster)) ?? UNDECLARED;
   return { ...listed, revision, declared, values: await splitValues(revision, declared, cluster) };
 }

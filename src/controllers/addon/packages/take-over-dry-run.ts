@@ -45,10 +45,10 @@ const MARKS: readonly string[] = [
 ];
 /**
  * Tracking labels and annotations that Argo CD and Flux add to a chart's objects. Replacing their field manager removes
- * them.
+ * them. Flux also makes kustomize note an object's origin, if the kustomization has no `resources`.
  */
 const TRACKING =
-  /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/|kustomize\.toolkit\.fluxcd\.io\/name(?:space)?$)/;
+  /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/|kustomize\.toolkit\.fluxcd\.io\/name(?:space)?$|config\.kubernetes\.io\/origin$|alpha\.config\.kubernetes\.io\/transformations$)/;
 
 /** The dependencies of a dry run. */
 export interface DryRunContext extends Term {
