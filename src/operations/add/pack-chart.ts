@@ -20,10 +20,11 @@ export async function packedChart(chart: string, tools: ChartTools): Promise<Add
       copies: true,
       allowsSecrets: true,
     });
-    const files = await completeChart(
-      { root: placement.clone, folder: placement.inClone(realpathSync(chart)) },
-      placement,
-    );
+    const folder = placement.inClone(realpathSync(chart));
+    const files = await completeChart({ root: placement.clone, folder }, placement).catch((cause: unknown) => {
+      // Helm has said what is wrong with Chart.yaml.
+      throw isKeelsonError(cause, "InvalidYaml") ? error : cause;
+    });
     // Without a new file, Helm has failed for another reason.
     const isComplete = [...files.keys()].every((path) => placement.clone.has(placement.inClone(join(chart, path))));
     if (isComplete) throw error;
