@@ -35,6 +35,28 @@ describe("a new mask annotation", () => {
   });
 });
 
+it("masks a condition that quotes a masked field of another object, from an earlier version", async () => {
+  const { run, apply, client } = await cluster();
+  const template = { metadata: { labels: { a: "a" } }, spec: { containers: [{ name: "c", image: "a" }] } };
+  const metadata = { name: "web", labels: { "addonmanager.kubernetes.io/mode": "Reconcile" } };
+  const spec = { selector: { matchLabels: { a: "a" } }, template };
+  const version = (value: string): Files => ({
+    "dns/core.yaml": `${labelled("dns", value)}  annotations: {keelson.dev/masked: data.v}\n`,
+    "dns/web.yaml": JSON.stringify({ apiVersion: "apps/v1", kind: "Deployment", metadata, spec }),
+  });
+  await apply(version("canary-old"));
+  const conditions = [{ type: "Stalled", status: "True", message: "cannot use canary-old" }];
+  await client.raw("PATCH", "/apis/apps/v1/namespaces/default/deployments/web/status", {
+    headers: { "content-type": "application/merge-patch+json" },
+    body: JSON.stringify({ status: { observedGeneration: 1, conditions } }),
+  });
+
+  await apply(version("canary-new"));
+
+  for (const line of ["status -o json", "plan DIR --explain Deployment/default/web"])
+    expect((await run(line)).out, line).toContain("cannot use ***");
+});
+
 describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () => {
   it("masks the value of a hook's Secret, as the history does", async () => {
     const { root, run, apply } = await cluster();

@@ -5,6 +5,7 @@ import type { DesiredObject } from "./desired.ts";
 import { observe } from "./live/observe.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { SetIdentity } from "./set.ts";
+import { maskOf } from "./set-secrets.ts";
 
 /** The context of every engine action: a cluster's client, the identity of the managed set of objects, and a clock. */
 export interface Cluster {
@@ -49,7 +50,7 @@ export async function recordOf(cluster: Cluster, object: KubeObject, desired?: D
     baseline: undefined,
     servedVersions,
     isSelected: true,
-    mask: cluster.mask?.(),
+    mask: cluster.mask && maskOf(desired, cluster.mask()),
   });
 }
 

@@ -1,5 +1,5 @@
 import type { ApiResource, Discovery } from "../kube/index.ts";
-import { type ManifestObject, namespaceOf, type Origin } from "../manifest/index.ts";
+import { type ManifestObject, namespaceOf, type Origin, type secretMaskOf } from "../manifest/index.ts";
 import {
   type Digest,
   detach,
@@ -101,8 +101,8 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly expected?: readonly ApiResource[] | undefined;
   /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
   readonly shadowed?: ReadonlyMap<string, DesiredObject> | undefined;
-  /** Returns Secrets that are not in {@link objects}, and whose values must be masked too, such as those of hooks. */
-  readonly otherSecrets?: (() => readonly ManifestObject[]) | undefined;
+  /** What must be masked besides the Secrets in {@link objects}: see `secretMaskOf`. */
+  readonly otherSecrets?: Parameters<typeof secretMaskOf>[2];
   readonly remarks: readonly SetRemark[];
 }
 

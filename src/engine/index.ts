@@ -75,7 +75,7 @@ export { describeUnreadable, FIX_FIRST, untilConfirmed, untilFixed, WAS_EMPTY } 
 export type { RemovalHold, RemovalOrigin, RemovalPolicies, RemovalPolicy, RemovalWait } from "./removal-policy.ts";
 export type { SetIdentity } from "./set.ts";
 export { identityFor, isAppliedBy } from "./set.ts";
-export { maskedError } from "./set-secrets.ts";
+export { maskedError, maskOf } from "./set-secrets.ts";
 export {
   type Decision,
   describePause,

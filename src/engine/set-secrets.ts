@@ -1,7 +1,7 @@
 import { KeelsonError } from "../errors/index.ts";
-import { secretMaskOf } from "../manifest/index.ts";
+import { addonOf, secretMaskOf } from "../manifest/index.ts";
 import type { SecretMask } from "../object/index.ts";
-import type { DesiredSet } from "./desired.ts";
+import type { DesiredObject, DesiredSet } from "./desired.ts";
 
 /** The mask for the Secrets of these sets, newest first. Any object, and its status, may repeat a value from a Secret. */
 export function secretsMaskOf(...sets: readonly Pick<DesiredSet, "objects" | "otherSecrets">[]): SecretMask {
@@ -22,4 +22,9 @@ export function maskedError(error: KeelsonError, mask: SecretMask): KeelsonError
     ...(httpStatus !== undefined && { httpStatus }),
     ...(retryAfterMs !== undefined && { retryAfterMs }),
   });
+}
+
+/** The mask for what is said about one object. */
+export function maskOf(desired: DesiredObject | undefined, ofSet: SecretMask): SecretMask {
+  return ofSet.of(desired && addonOf(desired.manifest));
 }

@@ -1,7 +1,7 @@
 import type { WorkQueue } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf, requeueAfter } from "../errors/index.ts";
 import { fencedClient } from "../kube/index.ts";
-import { describeRef, parseRefKey, refKey } from "../object/index.ts";
+import { describeRef, parseRefKey, refKey, type SecretMask } from "../object/index.ts";
 import { unreachableWebhookIn } from "../webhooks/index.ts";
 import { applyObject } from "./actions/apply.ts";
 import { deleteObject, releaseObject } from "./actions/delete.ts";
@@ -22,7 +22,7 @@ import { conflictOf, noteRepair, type Repaired, type RepairHistory } from "./man
 import type { ObjectRow, Objects } from "./objects.ts";
 import { isNeeded, type RemovalJudge } from "./prune/removal-judge.ts";
 import { identityFor } from "./set.ts";
-import { maskedError } from "./set-secrets.ts";
+import { maskedError, maskOf } from "./set-secrets.ts";
 import { boundStep, describeReason, isConfirmable, recheckAt, refOfStep, type Step } from "./step.ts";
 
 /** How often the backend of a lifted webhook is checked. */
@@ -116,7 +116,7 @@ export class Worker {
       this.#ports.onChange(change);
     } catch (thrown) {
       if (isAborted(thrown) || term.aborted) return;
-      await this.#onFailure(step, maskedError(asKeelsonError(thrown, step), this.#ports.objects.mask), {
+      await this.#onFailure(step, maskedError(asKeelsonError(thrown, step), this.#maskOf(step)), {
         started,
         term,
       });
@@ -213,6 +213,10 @@ export class Worker {
       const { name } = live.ref;
       objects.retry((error, retried) => error.code === "NamespaceNotFound" && retried.includes(`/${name}/`));
     }
+  }
+
+  #maskOf(step: Step): SecretMask {
+    return maskOf("desired" in step ? step.desired : undefined, this.#ports.objects.mask);
   }
 
   /** Reports a lifted webhook once, and checks it at a fixed interval: a back-off would leave the policy off for longer. */
@@ -324,7 +328,7 @@ export class Worker {
       uid: live?.uid ?? ("live" in step ? step.live.uid : undefined),
       remarks,
       error,
-      warnings: warnings?.map((text) => objects.mask.text(text)),
+      warnings: warnings?.map((text) => this.#maskOf(step).text(text)),
       ms: clock.monotonic() - started,
       at: clock.now(),
     };

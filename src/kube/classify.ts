@@ -1,6 +1,10 @@
 import { type ErrorCode, KeelsonError } from "../errors/index.ts";
-import { MASKED_ANNOTATION, maskedValuesOf, maskText } from "../object/index.ts";
+import { leavesOf, MASKED_ANNOTATION, maskedValuesOf, maskText } from "../object/index.ts";
 import type { ApiStatus } from "./api-status.ts";
+
+const NAMING_FIELD = /^(?:apiVersion|kind|name|namespace)$/;
+/** Shorter values occur in a warning by accident. */
+const MIN_QUOTED = 8;
 
 /** The parts of a request that affect how its response is classified. */
 export interface Asked {
@@ -184,4 +188,30 @@ function serverErrorCode({ reason, message }: ApiStatus): ErrorCode {
 /** The confidential values in a request body: the values of the fields that its `keelson.dev/masked` annotations list. */
 export function maskedValuesIn(body = ""): readonly string[] {
   return body.startsWith("{") && body.includes(`"${MASKED_ANNOTATION}`) ? maskedValuesOf(JSON.parse(body)) : [];
+}
+
+/**
+ * Masks the values of a request that a warning quotes, except names. The client does not know which of them repeat the value of a
+ * Secret. The caller gets the warning too, and can mask less.
+ */
+export function withoutSentValues(warning: string, body = ""): string {
+  const sent = leavesOf(parsedBody(body)).filter(({ keys }) => !NAMING_FIELD.test(keys.at(-1) ?? ""));
+  const values = sent.flatMap(({ keys: [field], value }) => {
+    const text = String(value);
+    if (field === "stringData") return [text, Buffer.from(text).toString("base64")];
+    return field === "data" ? [text, Buffer.from(text, "base64").toString()] : [text];
+  });
+  return values
+    .filter(({ length }) => length >= MIN_QUOTED)
+    .sort((a, b) => b.length - a.length)
+    .reduce((text, value) => text.replaceAll(value, "***"), warning);
+}
+
+/** Undefined for a body that is not JSON, which only a user of the library can send. */
+function parsedBody(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return undefined;
+  }
 }

@@ -3,7 +3,7 @@ import { isKeelsonError, type KeelsonError } from "../errors/index.ts";
 import { maskText } from "../object/index.ts";
 import { allowManyListeners } from "./abort-listener.ts";
 import { parseStatus } from "./api-status.ts";
-import { classify, maskedValuesIn } from "./classify.ts";
+import { classify, maskedValuesIn, withoutSentValues } from "./classify.ts";
 import { ConnectionFailure, isTrustFailure } from "./connection-failure.ts";
 import { retryAfterOf, warningsOf } from "./headers.ts";
 import type { Identity, Proof } from "./identity.ts";
@@ -133,7 +133,9 @@ export class Requester {
       this.#observed(call, () => transport.exchange(this.#wire(call, { headers, context, deadline, pool: "request" }))),
     );
     const warnings = warningsOf(answer.headers).map((text) => maskText(text, maskedValuesIn(call.body)));
-    if (call.verb !== "list") for (const text of warnings) this.#options.observer.onWarning?.(text, call.resource);
+    if (call.verb !== "list")
+      for (const text of warnings)
+        this.#options.observer.onWarning?.(withoutSentValues(text, call.body), call.resource);
     if (answer.status < 300 || answer.status === 304) return { ...answer, warnings };
     throw this.#refusal(call, answer);
   }

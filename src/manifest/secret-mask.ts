@@ -1,19 +1,23 @@
 import { isSecret, type KubeObject, parseJson, SecretMask } from "../object/index.ts";
 import type { ManifestObject } from "./snapshot.ts";
 
-/**
- * The mask for the Secrets among these manifests and live objects.
- *
- * @param more returns further Secrets when the mask is first used
- */
+/** The secret values of other versions than the desired one, and of hooks. They are read when a mask first needs them. */
+interface OtherSecrets {
+  readonly secrets: () => readonly ManifestObject[];
+  /** An add-on's objects with masked fields, in all of its versions. */
+  readonly maskedIn: (addon: string) => readonly KubeObject[];
+}
+
+/** The mask for the Secrets among these manifests and live objects. */
 export function secretMaskOf(
   manifests: readonly ManifestObject[],
   live: readonly KubeObject[] = [],
-  more: () => readonly ManifestObject[] = () => [],
+  other?: OtherSecrets,
 ): SecretMask {
   const secrets = manifests.filter(isSecret);
-  return new SecretMask(() => {
-    const bodies = new Set([...secrets, ...more()].map(({ initial, body }) => initial ?? body));
+  const objects = (): readonly KubeObject[] => {
+    const bodies = new Set([...secrets, ...(other?.secrets() ?? [])].map(({ initial, body }) => initial ?? body));
     return [...live.filter(isSecret), ...Array.from(bodies, (body) => parseJson(body) as KubeObject)];
-  });
+  };
+  return new SecretMask(objects, other?.maskedIn);
 }

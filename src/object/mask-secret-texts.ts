@@ -33,12 +33,23 @@ export function secretFormsOf(secret: KubeObject): readonly string[] {
   );
   const isPublic = ({ key, text }: Entry): boolean =>
     ADDRESS_KEY.test(key) || (!encrypted.has(key) && isHostSetting(key, text));
-  const identity = `${secret.metadata.namespace} ${secret.metadata.name}`;
-  return ["data", "stringData"]
-    .flatMap((field) => leavesOf(fieldOf(secret, field), [field]))
-    .flatMap(entryOf)
-    .filter((entry) => !isPublic(entry))
-    .flatMap(({ text }) => [text, text.trim(), ...credentialsIn(text)])
+  const entries = ["data", "stringData"].flatMap((field) => leavesOf(fieldOf(secret, field), [field])).flatMap(entryOf);
+  const texts = entries.filter((entry) => !isPublic(entry)).map(({ text }) => text);
+  return revealingForms(texts, identityOf(secret));
+}
+
+/** The texts that give away the masked fields of these objects. Omits a value that is part of the name of one of them. */
+export function maskedFormsOf(objects: readonly KubeObject[]): readonly string[] {
+  return revealingForms(objects.flatMap(maskedValuesOf), objects.map(identityOf).join(" "));
+}
+
+function identityOf({ metadata }: KubeObject): string {
+  return `${metadata.namespace} ${metadata.name}`;
+}
+
+function revealingForms(texts: readonly string[], identity: string): readonly string[] {
+  return [...new Set(texts)]
+    .flatMap((text) => [text, text.trim(), ...credentialsIn(text)])
     .filter((text) => text.length >= MIN_LENGTH && !identity.includes(text))
     .flatMap((text) => (text.includes("\n") ? [text, Buffer.from(text).toString("base64")] : [text, ...formsOf(text)]))
     .filter(({ length }) => length >= MIN_LENGTH);

@@ -117,6 +117,21 @@ describe("SecretMask", () => {
     expect(change?.after).toBe(shown);
   });
 
+  it("masks an add-on's masked fields in the messages about its objects, and not in diffs", () => {
+    const metadata = { name: "long-name", annotations: { "keelson.dev/masked": "data" } };
+    const data = { file: "level: information\npassword: hidden-one\n", v: "hidden-two", name: "long-name" };
+    const mask = new SecretMask(
+      () => [],
+      (addon) => (addon === "app" ? [{ apiVersion: "v1", kind: "ConfigMap", metadata, data }] : []),
+    );
+    const text = "long-name: information hidden-one hidden-two";
+    const changes = [{ path: "v", after: "hidden-two" }];
+
+    expect(mask.of("app").text(text)).toBe("long-name: information *** ***");
+    expect(mask.of("other").text(text)).toBe(text);
+    expect(mask.of("app").changes(changes)).toEqual(changes);
+  });
+
   it("masks credentials by their form, which is all that an earlier release's render shows of them", () => {
     const changes = [
       { path: "data.url", before: "db://app:hidden@one/app", after: "db://app:$(PASSWORD)@two/app" },

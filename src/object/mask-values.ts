@@ -5,7 +5,14 @@ import { isJsonObject } from "./json.ts";
 import { equalJson } from "./json-value.ts";
 import { isCredentialName } from "./mask-names.ts";
 import { isSecret, maskSecret } from "./mask-secret.ts";
-import { credentialSpansIn, listedValuesOf, MIN_LENGTH, secretFormsOf, URL_PASSWORD } from "./mask-secret-texts.ts";
+import {
+  credentialSpansIn,
+  listedValuesOf,
+  MIN_LENGTH,
+  maskedFormsOf,
+  secretFormsOf,
+  URL_PASSWORD,
+} from "./mask-secret-texts.ts";
 import { maskText, type Span, withoutSpans } from "./mask-text.ts";
 import { leavesOf } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
@@ -26,29 +33,56 @@ interface Change {
 /** What is masked in a value: each secret value, each text that has one, or all of its texts. */
 type Extent = "matches" | "texts" | "all";
 
+/** Texts to search for, by their first {@link MIN_LENGTH} characters. */
+type Index = ReadonlyMap<string, readonly string[]>;
+
 interface Known {
-  /** The values of the Secrets in all their forms, by their first {@link MIN_LENGTH} characters. */
-  readonly byStart: ReadonlyMap<string, readonly string[]>;
+  /** The values of the Secrets in all their forms. */
+  readonly secrets: Index;
   /** The values of the fields that annotations list. Messages are also searched for parts of these. */
   readonly listed: readonly string[];
+  /** The masked fields of one add-on. They include ordinary values, so only messages are searched for them. */
+  readonly ofAddon?: Index;
 }
 
 /** Masks secret values in messages, objects and diffs. */
 export class SecretMask {
-  readonly #objects: () => readonly KubeObject[];
+  #load: () => Known;
+  readonly #maskedIn: ((addon: string) => readonly KubeObject[]) | undefined;
+  readonly #byAddon: Map<string, SecretMask> = new Map();
   /** Caches messages, because thousands of objects report the same few. */
   readonly #messages: Map<string, string> = new Map();
   #known: Known | undefined;
 
-  /** @param objects returns Secrets, and other objects with masked fields; called once, when first needed */
-  constructor(objects: () => readonly KubeObject[]) {
-    this.#objects = objects;
+  /**
+   * @param objects returns Secrets, and other objects with masked fields; called once, when first needed
+   * @param maskedIn returns the objects with masked fields in all versions of an add-on: see {@link of}
+   */
+  constructor(objects: () => readonly KubeObject[], maskedIn?: (addon: string) => readonly KubeObject[]) {
+    this.#load = () => knownIn(objects());
+    this.#maskedIn = maskedIn;
+  }
+
+  /** The mask for an add-on's object. A message about it may quote a masked field of another object, or of an earlier version. */
+  of(addon: string | undefined): SecretMask {
+    const maskedIn = this.#maskedIn;
+    if (addon === undefined || maskedIn === undefined) return this;
+    let mask = this.#byAddon.get(addon);
+    if (mask === undefined) {
+      mask = new SecretMask(() => []);
+      mask.#load = () => ({ ...this.#read(), ofAddon: indexOf(maskedFormsOf(maskedIn(addon))) });
+      this.#byAddon.set(addon, mask);
+    }
+    return mask;
   }
 
   /** Masks a message or a log. */
   text(text: string): string {
+    const known = this.#messages.get(text);
+    if (known !== undefined) return known;
     if (this.#messages.size >= MAX_REMEMBERED) this.#messages.clear();
-    const masked = this.#messages.get(text) ?? maskText(withoutSpans(text, this.#spansIn(text)), this.#read().listed);
+    const { secrets, listed, ofAddon = new Map() } = this.#read();
+    const masked = maskText(withoutSpans(text, [...spansIn(text, secrets), ...spansIn(text, ofAddon)]), listed);
     this.#messages.set(text, masked);
     return masked;
   }
@@ -145,26 +179,33 @@ export class SecretMask {
   }
 
   #spansIn(text: string): readonly Span[] {
-    if (text.length < MIN_LENGTH) return [];
-    const { byStart } = this.#read();
-    const spans: Span[] = [];
-    for (let at = 0; byStart.size > 0 && at + MIN_LENGTH <= text.length; at += 1)
-      for (const form of byStart.get(text.slice(at, at + MIN_LENGTH)) ?? [])
-        if (text.startsWith(form, at)) spans.push([at, form.length]);
-    return spans;
+    return text.length < MIN_LENGTH ? [] : spansIn(text, this.#read().secrets);
   }
 
   #read(): Known {
-    this.#known ??= knownIn(this.#objects());
+    this.#known ??= this.#load();
     return this.#known;
   }
 }
 
 function knownIn(objects: readonly KubeObject[]): Known {
+  const secrets = indexOf(objects.filter(isSecret).flatMap(secretFormsOf));
+  return { secrets, listed: [...new Set(objects.flatMap(listedValuesOf))] };
+}
+
+function indexOf(forms: readonly string[]): Index {
   const byStart = new Map<string, string[]>();
-  for (const form of new Set(objects.filter(isSecret).flatMap(secretFormsOf))) {
+  for (const form of new Set(forms)) {
     const start = form.slice(0, MIN_LENGTH);
     if (byStart.get(start)?.push(form) === undefined) byStart.set(start, [form]);
   }
-  return { byStart, listed: [...new Set(objects.flatMap(listedValuesOf))] };
+  return byStart;
+}
+
+function spansIn(text: string, index: Index): readonly Span[] {
+  const spans: Span[] = [];
+  for (let at = 0; index.size > 0 && at + MIN_LENGTH <= text.length; at += 1)
+    for (const form of index.get(text.slice(at, at + MIN_LENGTH)) ?? [])
+      if (text.startsWith(form, at)) spans.push([at, form.length]);
+  return spans;
 }

@@ -29,6 +29,8 @@ const TEMPLATE = `
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: rotated}, stringData: {v: "canary-{{ .Values.v }}"} }
 ---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: own}, data: {v: "{{ .Values.setting }}-{{ .Values.v }}"} }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
@@ -113,6 +115,19 @@ describeWithControlPlane("a secret value of a hook or of an earlier version", (p
       const body = `${prefix} printed ${text}\n`;
       proxy.addFault({ path: new RegExp(`/${prefix}.*/log$`) }, { kind: "respond", status: 200, body });
     };
+    const policies = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolic";
+    const resourceRules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["*"], resources: ["secrets"] }];
+    const validations = [
+      { expression: "!has(object.data) || !('v' in object.data)", messageExpression: "'weak: ' + object.data.v" },
+    ];
+    await admin.create(`${policies}ies`, {
+      metadata: { name: "weak" },
+      spec: { matchConstraints: { resourceRules }, validations },
+    });
+    await admin.create(`${policies}ybindings`, {
+      metadata: { name: "weak" },
+      spec: { policyName: "weak", validationActions: ["Warn"] },
+    });
     const stop = new AbortController();
     const facts = { hostname: "a", home: "/" };
     const io = { signal: stop.signal, log, environment, progress() {}, onRescan: () => () => {}, version: "0" };
@@ -163,6 +178,7 @@ describeWithControlPlane("a secret value of a hook or of an earlier version", (p
       () => podsPage(refKey({ group: "apps", kind: "Deployment", namespace: "default", name: "web" })),
       /web printed/,
     );
+    await check("warnings", () => lines.join(""), /weak: /);
     const events = await admin.list("/api/v1/events");
     expect(JSON.stringify(events.filter((each) => /keelson/.test(JSON.stringify(each)))).match(CANARY)).toBeNull();
   });

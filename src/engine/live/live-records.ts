@@ -10,6 +10,7 @@ import {
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
+import { maskOf } from "../set-secrets.ts";
 import { observe } from "./observe.ts";
 import { type Baseline, baselineOf, equalsBaseline, type LiveRecord } from "./record.ts";
 import type { ScopedKind } from "./scope.ts";
@@ -141,7 +142,7 @@ export class LiveRecords {
       servedVersions: how.servedVersions,
       isSelected: how.isSelected,
       isPartial: how.scoped.metadataOnly,
-      mask: this.#objects.mask,
+      mask: maskOf(desired, this.#objects.mask),
     });
   }
 

@@ -16,6 +16,7 @@ import {
   failureOrigin,
   heldChangeOf,
   isHeld,
+  maskOf,
   type Plan,
   refOfStep,
   type SetIdentity,
@@ -91,7 +92,12 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
     secrets,
     input.desired.otherSecrets,
   );
-  const byKey = new Map(unmasked.map((each, at) => [plan.steps[at]?.key ?? "", masked(each, mask)]));
+  const byKey = new Map(
+    unmasked.map((each, at) => {
+      const key = plan.steps[at]?.key ?? "";
+      return [key, masked(each, maskOf(input.desired.objects.get(key), mask))];
+    }),
+  );
   const refusals = new Map(
     [...byKey].flatMap(([key, each]) => (each.kind === "refused" ? [[key, each.problem.message] as const] : [])),
   );

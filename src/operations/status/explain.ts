@@ -1,6 +1,6 @@
 import type { Settings } from "../../config/index.ts";
 import { failureText, type Place } from "../../controllers/addon/index.ts";
-import { describeReason, refOfStep, type SetIdentity, type Step } from "../../engine/index.ts";
+import { describeReason, maskOf, refOfStep, type SetIdentity, type Step } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -60,7 +60,7 @@ async function explainPass(
   const mode = desired !== undefined && desired.mode !== "Absent" ? desired.mode : omitted ? "omitted" : "undeclared";
   const { kind, message } = readinessOf(live);
   const { uid = "", resourceVersion = "" } = live?.metadata ?? {};
-  const { mask } = opened.parts.engine;
+  const mask = maskOf(desired, engine.mask);
   const overridden = desired?.manifest.overridden?.map(({ origin, ...change }) => ({ ...change, ...origin }));
   return {
     object: ref,

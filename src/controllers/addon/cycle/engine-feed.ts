@@ -2,7 +2,7 @@ import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow, RemovalPoli
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
 import { isEmptied, mustAccept, type State } from "../decide/index.ts";
-import { secretManifests } from "../store/index.ts";
+import { maskedObjects, secretManifests } from "../store/index.ts";
 import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf, withFiles } from "./desired.ts";
 import type { SetView } from "./view.ts";
 
@@ -82,7 +82,11 @@ export class EngineFeed {
   /** The engine's `gate`. */
   complete(desired: DesiredSet): DesiredSet {
     const { view } = this.#ports;
-    return { ...withFiles(desired, view.offered), otherSecrets: () => secretManifests(view) };
+    const otherSecrets = {
+      secrets: () => secretManifests(view),
+      maskedIn: (addon: string) => maskedObjects(view, addon),
+    };
+    return { ...withFiles(desired, view.offered), otherSecrets };
   }
 
   /** See `SetView.rowOf`. */

@@ -80,7 +80,7 @@ function purposeOf(wanted: Wanted, name: string): string {
   return `${wanted.leader.files?.addons.get(name)?.source.input} ${pinOf(wanted, name)}`;
 }
 
-/** The manifests of the versions and renders that can become active without another render. */
+/** The manifests of the versions and renders that can become active without another render, and of the previous version. */
 function membersOf(wanted: Wanted, name: string, addon: Addon): readonly Member[] {
   const { history, source, next, adopted, attempt } = addon;
   const pin = pinOf(wanted, name);
@@ -90,6 +90,8 @@ function membersOf(wanted: Wanted, name: string, addon: Addon): readonly Member[
     history.findLast(({ wasApplied }) => wasApplied)?.version,
     // A broken network must not need a read before it is rolled back.
     history.slice(0, -1).findLast(({ wasHealthy }) => wasHealthy)?.version,
+    // The status of an object may still quote a secret value of the previous version, which must be masked.
+    history.at(-2)?.version,
     pin === undefined ? undefined : entryAt(addon, pin)?.version,
   ];
   const ids = [next, adopted, attempt?.render, ...versions.map((version) => version?.render)];

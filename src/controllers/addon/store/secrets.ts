@@ -18,14 +18,15 @@ export function secretManifests({ state, bodies }: StoredSet): readonly Manifest
   return [...new Set(members.flatMap((member) => bodies.getAsStored(member) ?? []))].filter(isSecret);
 }
 
-/**
- * The objects whose secret values an add-on's Pods may print: {@link secretManifests}, and the add-on's objects with masked
- * fields. Makes no request.
- */
+/** The objects with masked fields in all versions and hooks of an add-on, as far as they are in memory. Omits Secrets. */
+export function maskedObjects({ state, bodies }: StoredSet, name: string | undefined): readonly KubeObject[] {
+  const own = new Set(ownMembers(state, name).flatMap((member) => bodies.getAsStored(member) ?? []));
+  return [...own].filter((each) => !isSecret(each) && Object.keys(each.annotations).some(isMaskAnnotation)).map(treeOf);
+}
+
+/** The objects whose secret values an add-on's Pods may print. Makes no request. */
 export function secretObjects(set: StoredSet, name: string | undefined): readonly KubeObject[] {
-  const own = ownMembers(set.state, name).flatMap((member) => set.bodies.getAsStored(member) ?? []);
-  const masked = own.filter(({ annotations }) => Object.keys(annotations).some(isMaskAnnotation));
-  return [...new Set([...secretManifests(set), ...masked])].map(treeOf);
+  return [...secretManifests(set).map(treeOf), ...maskedObjects(set, name)];
 }
 
 /**
