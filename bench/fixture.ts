@@ -5,7 +5,9 @@ import type { AuditedRequest } from "../test/control-plane/audit-log.ts";
 import { type ControlPlane, startControlPlane } from "../test/control-plane/control-plane.ts";
 import { pause } from "../test/control-plane/eventually.ts";
 import { ApiClient } from "./api-client.ts";
+import { BenchError } from "./errors.ts";
 import { collections, MODE_LABEL } from "./load.ts";
+import { findDescendant } from "./process-tree.ts";
 
 /** A fresh control plane for one measurement. In the audit log, the measured program appears as the user `keelson`. */
 export interface Fixture {
@@ -40,6 +42,14 @@ export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>):
     await plane.stop();
     rmSync(home, { recursive: true, force: true });
   }
+}
+
+/** The process of the API server, and the URL of its etcd. */
+export function apiServerOf({ plane }: Fixture): { readonly pid: number; readonly etcdUrl: string } {
+  const found = findDescendant(`--secure-port=${plane.port}`);
+  const etcdUrl = found?.args.find((each) => each.startsWith("--etcd-servers="))?.split("=")[1];
+  if (found === undefined || etcdUrl === undefined) throw new BenchError("the API server does not run");
+  return { pid: found.pid, etcdUrl };
 }
 
 // The request rate of an idle control plane, mostly Lease renewals.

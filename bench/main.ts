@@ -8,6 +8,7 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { isIsolated, runIsolated } from "./controllers/isolation.ts";
 import { BenchError, messageOf } from "./errors.ts";
 import { keelsonProgram } from "./keelson.ts";
 import { describeMachine, isMachineBusy } from "./machine.ts";
@@ -15,11 +16,13 @@ import { help, parseOptions, type Settings } from "./options.ts";
 import { updatePage } from "./page.ts";
 import { measureCharts } from "./parts/charts.ts";
 import { measureChartsDaemon } from "./parts/charts-daemon.ts";
+import { measureControllers, measureFewControllers, measureIdleControllers } from "./parts/controllers.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureDelivery } from "./parts/delivery.ts";
 import { measureEarlier } from "./parts/earlier.ts";
 import { measureEnvironment } from "./parts/environment.ts";
 import { measureFleet } from "./parts/fleet.ts";
+import { measureGrowth } from "./parts/growth.ts";
 import { measureHangingRender } from "./parts/hanging-render.ts";
 import { measureHistory } from "./parts/history.ts";
 import { measureLargeCrds } from "./parts/large-crds.ts";
@@ -29,6 +32,7 @@ import { measureOverrides } from "./parts/overrides.ts";
 import { measurePasses } from "./parts/passes.ts";
 import { measurePlatform } from "./parts/platform.ts";
 import { measureProgram } from "./parts/program.ts";
+import { measurePublicCharts } from "./parts/public-charts.ts";
 import { measureRecovery } from "./parts/recovery.ts";
 import { measureReleases } from "./parts/releases.ts";
 import { measureRemoval } from "./parts/removal.ts";
@@ -43,7 +47,14 @@ import { type PartName, renderSection, type Section } from "./results.ts";
 const GROUPS: readonly {
   readonly parts: readonly PartName[];
   readonly measure: (settings: Settings) => Promise<readonly Section[]>;
+  /** Whether it needs a network namespace. */
+  readonly startsPeers?: true;
 }[] = [
+  { parts: ["controllers"], measure: measureControllers, startsPeers: true },
+  { parts: ["controllers-idle"], measure: measureIdleControllers, startsPeers: true },
+  { parts: ["controllers-few"], measure: measureFewControllers, startsPeers: true },
+  { parts: ["growth"], measure: measureGrowth },
+  { parts: ["public-charts"], measure: measurePublicCharts },
   { parts: ["version"], measure: measureProgram },
   { parts: ["apply"], measure: measurePasses },
   { parts: ["releases"], measure: measureReleases },
@@ -101,12 +112,18 @@ async function run(settings: Settings): Promise<void> {
   for (const group of GROUPS) {
     const parts = group.parts.filter((part) => settings.parts.includes(part));
     if (parts.length === 0) continue;
+    if (group.startsPeers && !isIsolated()) {
+      await runIsolated(parts, settings).catch((error: unknown) => fail(`--only ${parts.join(",")}`, error));
+      continue;
+    }
+    const startedAt = performance.now();
     const sections = await group.measure(settings).catch((error: unknown) => fail(`--only ${parts.join(",")}`, error));
     for (const section of sections) process.stdout.write(`${renderSection(section)}\n`);
     const isBusy = await isMachineBusy();
     const run = { date: new Date().toISOString().slice(0, 10), machine, isBusy: wasBusy || isBusy };
     wasBusy = isBusy;
-    progress(`${parts.join(",")}: finished${run.isBusy ? " on a busy machine" : ""}`);
+    const minutes = ((performance.now() - startedAt) / 60_000).toFixed(1);
+    progress(`${parts.join(",")}: finished in ${minutes} minutes${run.isBusy ? " on a busy machine" : ""}`);
     if (pageFolder !== undefined)
       updatePage(
         pageFolder,

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
 import { contenderIds } from "./contenders.ts";
+import type { ContenderId } from "./controllers/run.ts";
 import { BenchError } from "./errors.ts";
 import { OTHER_PARTS, PAGE_PARTS, type PartName } from "./results.ts";
 
@@ -10,6 +11,10 @@ export interface Settings {
   readonly parts: readonly PartName[];
   /** The ids of the tools to measure. */
   readonly peers: readonly string[];
+  /** The controllers that run beside the daemon. */
+  readonly controllers: readonly ContenderId[];
+  /** The numbers of add-ons for the "growth" benchmark. */
+  readonly growthSizes: readonly number[];
   /** The commit of the earlier Keelson release that some benchmarks use as their baseline. */
   readonly earlier: string;
   /** The object counts for the "apply" benchmark. Only `mainSize` is measured with all tools and in all rounds. */
@@ -47,17 +52,21 @@ export interface Settings {
 }
 
 const EARLIER = "1492bd9";
+const CONTROLLERS = ["flux", "flux-tuned", "argo"] as const;
 const DEFAULT_PEERS = contenderIds.filter((id) => id !== "original-1.32");
 
 export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on the shipped Node.js, like make bench
        npm run bench -- [flags]                 on your Node.js
 
 Measures Keelson and its peers, and prints the results. On Node.js 24, a run with no flag except --only also
-updates bench/RESULTS.md after each part. The default parts take about 70 minutes.
+updates bench/RESULTS.md after each part, and only that part's section. A part takes at most 40 minutes on two
+cores, and the default parts about three hours in all.
 
   --only PARTS        default: ${PAGE_PARTS.join(",")}
                       on request: ${OTHER_PARTS.join(",")}
   --peers IDS         of ${contenderIds.join(",")} (all but the last)
+  --controllers IDS   for the parts controllers*, of ${CONTROLLERS.join(",")} (all)
+  --growth-sizes N,…  add-ons, for growth (20,200,2000)
   --earlier COMMIT    the release that earlier, removal and platform-daemon are compared with (${EARLIER})
   --pass-sizes N,…    objects, for apply (500)
   --daemon-sizes N,…  objects, for steady, drift, file and restart (500)
@@ -71,12 +80,15 @@ updates bench/RESULTS.md after each part. The default parts take about 70 minute
   --out DIR           write RESULTS.md there, whatever the other flags
 
 KEELSON_BENCH_PROGRAM names the bin/keelson of another build to measure; its results are only printed.
+KEELSON_BENCH_ADDONS names a directory with a folder for each add-on of bench/public-origins.ts, which has its chart
+archive, its manifest, or its folder config. Without it, controllers* and public-charts fetch the pinned commits once.
 KEELSON_BENCH_CHARTS names a directory of charts to use instead of the example chart.
 KEELSON_BENCH_RELEASES names a directory of release manifests, one YAML file per project, for the part releases.
 `;
 
 const FULL = {
   passSizes: [500],
+  growthSizes: [20, 200, 2000],
   rounds: 3,
   peerRounds: 2,
   unchangedPasses: 2,
@@ -93,6 +105,7 @@ const FULL = {
 
 const QUICK = {
   passSizes: [100],
+  growthSizes: [2, 20],
   rounds: 1,
   peerRounds: 1,
   unchangedPasses: 1,
@@ -115,6 +128,8 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
       help: { type: "boolean", short: "h" },
       only: { type: "string" },
       peers: { type: "string" },
+      controllers: { type: "string" },
+      "growth-sizes": { type: "string" },
       earlier: { type: "string" },
       "pass-sizes": { type: "string" },
       "daemon-sizes": { type: "string" },
@@ -139,6 +154,8 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
     ...defaults,
     parts: words(values.only, [...PAGE_PARTS, ...OTHER_PARTS]) ?? PAGE_PARTS,
     peers: words(values.peers, contenderIds) ?? DEFAULT_PEERS,
+    controllers: words(values.controllers, CONTROLLERS) ?? CONTROLLERS,
+    growthSizes: numbers(values["growth-sizes"]) ?? defaults.growthSizes,
     earlier: values.earlier ?? EARLIER,
     passSizes,
     mainSize: passSizes.includes(500) ? 500 : (passSizes[0] ?? 0),

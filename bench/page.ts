@@ -21,9 +21,9 @@ with their range in brackets. "Within the noise" means that a range overlaps wit
 Memory is resident memory, and 1 MB is 1,000,000 bytes.
 On a virtual machine, absolute times can differ by a factor of two between runs, for every tool. Compare the ratios.`;
 
-const COMMANDS = `\`make bench\` regenerates this page in about 70 minutes; it needs Linux and Go. \`tools/node24 bench/bench.mjs --only PART\` repeats one
-part and prints more detail. \`--help\` lists the parts, including longer ones that only print their results: outage recovery, real
-nodes and larger workloads. [results.json](results.json) has further figures.`;
+const COMMANDS = `\`make bench\` regenerates this page; it needs Linux, Go and micromamba. \`make bench PARTS=growth,apply\` repeats only those parts,
+each in at most 40 minutes, and prints more detail. \`tools/node24 bench/bench.mjs --help\` lists the parts, including longer ones that only
+print their results: outage recovery, real nodes and larger workloads. [results.json](results.json) has further figures.`;
 
 /**
  * Replaces the stored results of the benchmarks in `parts`. If `sections` has no result for one of them, its old result is

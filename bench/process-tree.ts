@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 /** CPU seconds used by a process and its descendants, including exited ones. Read from /proc, with 10 ms resolution. */
 export function cpuSecondsOf(pid: number): number {
@@ -8,6 +8,20 @@ export function cpuSecondsOf(pid: number): number {
 /** Resident memory of a process and its descendants, in MB (10^6 bytes). */
 export function residentMegabytesOf(pid: number): number {
   return sum(treeOf(pid), (member) => statusKilobytes(member, "VmRSS")) * 1.024e-3;
+}
+
+/** The part of that memory that no file backs. Processes of one program share the rest. */
+export function anonymousMegabytesOf(pid: number): number {
+  return sum(treeOf(pid), (member) => statusKilobytes(member, "RssAnon")) * 1.024e-3;
+}
+
+/** The descendant of this process that was started with `argument`, and all of its arguments. */
+export function findDescendant(
+  argument: string,
+): { readonly pid: number; readonly args: readonly string[] } | undefined {
+  return treeOf(process.pid)
+    .map((pid) => ({ pid, args: (read(`/proc/${pid}/cmdline`) ?? "").split("\0") }))
+    .find(({ args }) => args.includes(argument));
 }
 
 /** Peak resident memory of a process and its descendants, in MB. */
@@ -23,9 +37,19 @@ export function cpuSecondsOfEndedChildren(): number {
 // USER_HZ: 100 on every Linux that Node supports.
 const TICKS_PER_SECOND = 100;
 
-function treeOf(pid: number): readonly number[] {
-  const children = (read(`/proc/${pid}/task/${pid}/children`) ?? "").split(" ").filter((word) => word !== "");
+/** A process and its descendants. A Go program starts children from any of its threads. */
+export function treeOf(pid: number): readonly number[] {
+  const lists = threadsOf(pid).map((thread) => read(`/proc/${pid}/task/${thread}/children`) ?? "");
+  const children = lists.flatMap((list) => list.split(" ")).filter((word) => word !== "");
   return [pid, ...children.flatMap((child) => treeOf(Number(child)))];
+}
+
+function threadsOf(pid: number): readonly string[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`);
+  } catch {
+    return []; // It has ended meanwhile.
+  }
 }
 
 /** A field of /proc/PID/stat, counted from after the program's name, which may contain spaces. */

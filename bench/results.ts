@@ -1,8 +1,13 @@
 /** The benchmarks whose results appear in bench/RESULTS.md, in that file's order. */
 export const PAGE_PARTS = [
+  "controllers",
+  "controllers-idle",
+  "controllers-few",
+  "growth",
   "apply",
   "releases",
   "large-crds",
+  "public-charts",
   "charts",
   "platform",
   "platform-daemon",
