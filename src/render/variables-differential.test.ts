@@ -11,7 +11,8 @@ import { substituteText } from "../source/index.ts";
 import { type Files, folderOf, LACKS_PROGRAMS } from "./packages.case.ts";
 import { render } from "./renderer.case.ts";
 
-const LACKS_FLUX = LACKS_PROGRAMS || !hasPrograms("flux");
+const FLUX = "flux";
+const LACKS_FLUX = LACKS_PROGRAMS || !hasPrograms(FLUX);
 const VARIABLES = {
   HOST: "app.Example.co.uk",
   PATH: "/var/lib/a.tar.gz",
@@ -97,8 +98,8 @@ function substituted(text: string): string | undefined {
 /** Leaves out where Keelson differs on purpose: results that Flux reads as structure, and YAML's escapes in operands. */
 function isComparable(text: string): boolean {
   const result = substituted(text);
-  // kustomize cannot read a block that starts with a tab.
-  if (/^\n*\t/.test(text) && text.includes("\n")) return false;
+  // Blanks at the start of a block are read as its indentation.
+  if (text.includes("\n") && [text, result ?? ""].some((each) => /^\n*[ \t]/.test(each))) return false;
   if (result === undefined || (text.includes("\\") && /[\t\n]/.test(text))) return false;
   return /^[*{ ]|: | #|[\t\n]| $/.test(text) || !/^ *(?:[[\]{}*,]|[-?](?: |$))/.test(result);
 }
@@ -112,7 +113,7 @@ function fluxBuild(files: Files, spec: object): readonly unknown[] {
   };
   const file = join(folderOf({ "k.yaml": JSON.stringify(kustomization) }), "k.yaml");
   const args = ["build", "kustomization", "k", "--path", folderOf(files), "--kustomization-file", file];
-  const { stdout, stderr } = spawnSync("flux", [...args, "--dry-run", "--strict-substitute"], { encoding: "utf8" });
+  const { stdout, stderr } = spawnSync(FLUX, [...args, "--dry-run", "--strict-substitute"], { encoding: "utf8" });
   expect(stderr).toBe("");
   return documentsOf(stdout);
 }
@@ -196,7 +197,7 @@ it.skipIf(LACKS_FLUX)("rejects the expressions that Flux rejects", () => {
     "${#PORT:1}",
   ];
   const isAccepted = (input: string): boolean =>
-    spawnSync("flux", ["envsubst", "--strict"], { input, env: { PATH: process.env.PATH, PORT: "1" } }).status === 0;
+    spawnSync(FLUX, ["envsubst", "--strict"], { input, env: { PATH: process.env.PATH, PORT: "1" } }).status === 0;
 
   expect(["${PORT}", ...texts].filter(isAccepted)).toEqual(["${PORT}"]);
   expect(texts.filter((text) => substituted(text) !== undefined)).toEqual([]);

@@ -1,40 +1,14 @@
 import { lineAt, readDocuments } from "../../manifest/index.ts";
-import { type Digest, digestOf, equalJson, isJsonObject, type JsonObject, leavesOf } from "../../object/index.ts";
+import { digestOf, equalJson, isJsonObject, type JsonObject, leavesOf } from "../../object/index.ts";
 import { mergeValues, type ValuesLayer } from "../packages/chart-values.ts";
 import { type FoundPackage, packageProblem, type ValidPackage } from "../packages/find-packages.ts";
 import { mergedInputOf } from "../packages/input-digest.ts";
 import { withClusterVariables } from "../variables/with-cluster-variables.ts";
 import type { ValuesReference } from "./reference.ts";
+import type { OptionalValues, PackageWithValues, ValuesObject } from "./resolved.ts";
 import { type Target, valueIn, withTarget } from "./target-path.ts";
 
-/** The result of reading a ConfigMap or Secret. */
-export type ValuesObject =
-  | { readonly kind: "found"; readonly data: ReadonlyMap<string, string> }
-  | { readonly kind: "missing" }
-  | { readonly kind: "unreadable"; readonly message: string };
-
-/**
- * The content of each optional `valuesFrom` reference, keyed by `KIND/NAME/KEY`. It is stored with the package's rendered
- * output, so that it can still be used if the referenced object is deleted.
- */
-export type OptionalValues = Readonly<Record<string, string>>;
-
-/** A package, together with the chart values that its `valuesFrom` references provide. */
-export interface PackageWithValues extends ValidPackage {
-  /** The input digest without the values from the cluster. */
-  readonly filesInput?: Digest;
-  readonly optionalValues?: OptionalValues;
-  /** The values that came from Secrets. */
-  readonly confidential?: readonly string[];
-  /** The optional references whose objects were deleted. Their last stored values are used instead. */
-  readonly kept?: readonly string[];
-  /**
-   * The input digest as earlier Keelson releases computed it. Those releases applied the `valuesFrom` entries strictly in
-   * list order, whereas this release applies the entries with a `targetPath` last. Set only if the two orders give Helm
-   * different values.
-   */
-  readonly formerInput?: Digest;
-}
+export type { OptionalValues, PackageWithValues, ValuesObject };
 
 /** The values that one reference adds. */
 type Addition = { readonly values: JsonObject } | Target;

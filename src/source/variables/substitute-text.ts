@@ -8,7 +8,7 @@ export type Variables = Readonly<Record<string, string>>;
 
 /** How a substitution treats what it cannot resolve. */
 export interface SubstituteOptions {
-  /** Is told of each variable that has neither a value nor a default. Unless it throws, the expression stays as it is. */
+  /** Is called for each variable that has neither a value nor a default. Unless it throws, the expression stays as it is. */
   readonly onUndefined?: (name: string) => void;
   /** Take a `${` that starts no valid expression as text. */
   readonly isLenient?: boolean;

@@ -2,7 +2,7 @@
 import { digestOf } from "../../object/index.ts";
 import { type FoundPackage, packageProblem, type ValidPackage } from "../packages/find-packages.ts";
 import type { VariablesReference } from "../values-from/reference.ts";
-import type { OptionalValues, PackageWithValues, ValuesObject } from "../values-from/with-cluster-values.ts";
+import type { OptionalValues, PackageWithValues, ValuesObject } from "../values-from/resolved.ts";
 import { usedOf } from "./package-variables.ts";
 import type { Variables } from "./substitute-text.ts";
 

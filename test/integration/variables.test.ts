@@ -1,0 +1,49 @@
+// biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Flux's variables
+import { expect, it, onTestFinished } from "vitest";
+import * as operations from "../../src/cli/operations.ts";
+import { runCli } from "../../src/cli/test-host.case.ts";
+import { configMap, descriptor } from "../../src/render/packages.case.ts";
+import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { Admin, startDaemon } from "./addon-fixture/index.ts";
+import { PATIENT } from "./addon-fixture/upgrades.ts";
+
+const REFERENCES = "/api/v1/namespaces/keelson-system/configmaps";
+
+describeWithControlPlane("substituteFrom", (plane) => {
+  it("follows its objects, and removes nothing when one is deleted", async () => {
+    const admin = await Admin.of(plane());
+    onTestFinished(() => admin.close());
+    await admin.create("/api/v1/namespaces", { metadata: { name: "keelson-system" } });
+    await admin.create(REFERENCES, { metadata: { name: "site" }, data: { V: "1" } });
+    await admin.create(REFERENCES, { metadata: { name: "extra" }, data: { NAME: "shop" } });
+    const substituteFrom = [
+      { kind: "ConfigMap", name: "site" },
+      { kind: "ConfigMap", name: "extra", optional: true },
+    ];
+    const files = {
+      "p/keelson.yaml": descriptor({ manifests: ["a.yaml"], substituteFrom }, "p", "default"),
+      "p/a.yaml": configMap("${NAME:=default}", "${V}"),
+    };
+    const read = (name: string) => admin.get(`/api/v1/namespaces/default/configmaps/${name}`);
+    const has = (v: string) => eventually(`the value ${v}`, async () => (await read("shop"))?.data.v === v, PATIENT);
+    const environment = { KUBECONFIG: plane().kubeconfigFor("keelson") };
+    const status = async () => (await runCli(["status", "p", "--set", "vars"], { operations, environment })).out;
+    const reports = (text: string) => eventually(text, async () => (await status()).includes(text), PATIENT);
+    const remove = (name: string) => plane().kubectl("delete", "configmap", name, "-n", "keelson-system");
+
+    await startDaemon(plane(), { set: "vars", files });
+    await has("1");
+    const uid = (await read("shop"))?.metadata.uid;
+
+    await remove("extra");
+    await reports("the optional ConfigMap extra is gone");
+    await admin.patch(`${REFERENCES}/site`, { data: { V: "2" } });
+    await has("2");
+
+    await remove("site");
+    await reports("ConfigMap keelson-system/site does not exist");
+    await admin.patch("/api/v1/namespaces/default/configmaps/shop", { data: { v: "drift" } });
+    await has("2");
+    expect([(await read("shop"))?.metadata.uid, await read("default")]).toEqual([uid, undefined]);
+  });
+});
