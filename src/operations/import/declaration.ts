@@ -66,11 +66,11 @@ export const UNDECLARED: Declaration = {
 
 /** Reads objects of kinds that the cluster may not serve. Lists each kind once. */
 export class ClusterObjects {
-  readonly #term: Term;
+  readonly term: Term;
   readonly #lists: Map<string, Promise<readonly KubeObject[]>> = new Map();
 
   constructor(term: Term) {
-    this.#term = term;
+    this.term = term;
   }
 
   /** The objects of a kind in all namespaces. */
@@ -83,7 +83,7 @@ export class ClusterObjects {
 
   /** One object; undefined if it does not exist. */
   async get(kind: GroupKind, target: ReleaseName): Promise<KubeObject | undefined> {
-    const { client, signal } = this.#term;
+    const { client, signal } = this.term;
     const resource = await client.discovery.preferred(kind, signal);
     if (resource === undefined || target.name === "") return undefined;
     return client.get(resource, target, { signal }).catch((error: unknown): undefined => {
@@ -99,7 +99,7 @@ export class ClusterObjects {
   }
 
   async #list(kind: GroupKind): Promise<readonly KubeObject[]> {
-    const { client, signal } = this.#term;
+    const { client, signal } = this.term;
     const resource = await client.discovery.preferred(kind, signal);
     const all: KubeObject[] = [];
     if (resource !== undefined) for await (const { objects } of client.list(resource, { signal })) all.push(...objects);

@@ -79,7 +79,12 @@ export async function prepareUnit(unit: Unit, context: Context): Promise<Entry<I
       packages: parts.flatMap((each) => each.packages),
       differences: parts.flatMap((each) => each.differences),
       managers: parts.flatMap((each) => each.managers),
-      linked: new Map(unit.children.map((child) => [context.idOfManager(child), declares(child)])),
+      linked: new Map([
+        ...(unit.runs ?? []).map(
+          (each) => [keyOf(each), `installs Argo CD, which ${keyOf(each)} still needs`] as const,
+        ),
+        ...unit.children.map((child) => [context.idOfManager(child), declares(child)] as const),
+      ]),
     };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;

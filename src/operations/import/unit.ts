@@ -27,6 +27,8 @@ export interface Unit extends Manager {
   readonly needs: readonly Manager[];
   /** The children that a dependency on this unit waits for too. */
   readonly covers: readonly Manager[];
+  /** The managers whose controller it installs. It moves only if all of them do, because they need that. */
+  readonly runs?: readonly Manager[];
   /** The objects that it runs and that its packages should have. */
   readonly inventory: readonly ObjectRef[];
   /** Reads what its packages need from the manager's namespace. Needs no clone. */
