@@ -36,6 +36,17 @@ async function installed(event: string) {
 }
 
 describe.skipIf(LACKS_PROGRAMS)("an interrupted apply", { timeout: 60_000 }, () => {
+  it("has named its hook in redirected output", async () => {
+    const { root, write, environment } = await installed("pre-upgrade");
+    write(db("pre-upgrade", "two"));
+    const stop = new AbortController();
+    const onError = (text: string) => text.includes("waiting") && stop.abort();
+
+    const { err } = await runCli(["apply", root], { operations, environment, signal: stop.signal, onError });
+
+    expect(err).toContain("keelson: waiting: db: the pre-upgrade hook Job hook\n");
+  });
+
   it("leaves a status that shows its unfinished upgrade", async () => {
     const { run, write, interrupt } = await installed("post-upgrade");
     write(db("post-upgrade", "two"));

@@ -25,6 +25,8 @@ export interface RunOptions {
   readonly signal?: AbortSignal;
   /** Called each time the command loads the backend. */
   readonly onLoad?: () => void;
+  /** Called with each text that is written to stderr. */
+  readonly onError?: (text: string) => void;
   /** The command's log. Default: none. */
   readonly log?: Logger;
 }
@@ -41,6 +43,7 @@ export async function runCli(args: readonly string[], options: RunOptions = {}):
     isTerminal,
     write: (text: string) => {
       written[key] += text;
+      if (key === "err") options.onError?.(text);
     },
   });
   const stderr = stream("err");

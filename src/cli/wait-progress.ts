@@ -6,7 +6,7 @@ import type { CliHost } from "./host.ts";
 const LINE_EVERY_MS = 5_000;
 const REPEAT_AFTER = 12;
 
-/** Shows what `keelson wait` is waiting for: as a progress line on a terminal, and as occasional lines in a pipeline's log. */
+/** Shows what a command is waiting for: as a progress line on a terminal, and as occasional lines in a pipeline's log. */
 export class WaitProgress {
   readonly #host: Pick<CliHost, "progress" | "stderr">;
   #line: string | undefined;
@@ -26,6 +26,7 @@ export class WaitProgress {
 
   stop(): void {
     this.#cancel?.();
+    this.#cancel = undefined;
   }
 
   #schedule(): () => void {

@@ -1,9 +1,14 @@
+import type { AddonStatus } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type BackedInvocation, type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";
 import { countOf } from "../terminal/table.ts";
+import { WaitProgress } from "../wait-progress.ts";
 import { changesIn } from "./plan.ts";
+
+/** Each report of progress builds the whole status. */
+const REDIRECTED_PROGRESS_MS = 2_000;
 
 /** Reconciles the add-ons once, and exits. */
 export const applyCommand: Command = {
@@ -66,10 +71,14 @@ export const applyCommand: Command = {
     const isElectionConfigured =
       givenFlags.has("--leader-elect") || Boolean(host.environment.ADDON_MANAGER_LEADER_ELECTION);
     const maySkipElection = (isDirectoryGiven || plan !== undefined) && !isElectionConfigured;
-    const onProgress = host.stderr.isTerminal ? (await import("../print/addons.ts")).progressOn(host) : undefined;
+    const waiting = new WaitProgress(host);
+    const progress = host.stderr.isTerminal
+      ? { onProgress: (await import("../print/addons.ts")).progressOn(host) }
+      : { onProgress: hooksOn(waiting), progressEveryMs: REDIRECTED_PROGRESS_MS };
     const report = await (plan === undefined
-      ? operations.apply(settings, io, { maySkipElection, waitMs, deletable, onProgress })
-      : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection, waitMs, onProgress }, io));
+      ? operations.apply(settings, io, { maySkipElection, waitMs, deletable, ...progress })
+      : operations.applyPlan(settings, { plan, isDirectoryGiven, maySkipElection, waitMs, ...progress }, io)
+    ).finally(() => waiting.stop());
     const { printReport } = await import("../print/report.ts");
     const { printApply } = await import("../print/apply.ts");
     const isShort = host.stdout.isTerminal;
@@ -81,6 +90,17 @@ export const applyCommand: Command = {
     return failed || report.problems.length > 0 ? EXIT.changes : EXIT.ok;
   },
 };
+
+/** A pipeline's log gets a line for the hooks that take a while, so that nobody takes the command for stuck. */
+function hooksOn(waiting: WaitProgress): (addons: readonly AddonStatus[]) => void {
+  return (addons) => {
+    const hooks = addons.flatMap(({ name, stage, message = "" }) =>
+      stage === "hooks" ? `${name}: ${message.replace(/^waiting for /, "")}` : [],
+    );
+    if (hooks.length > 0) waiting.show(hooks.join("; "));
+    else waiting.stop();
+  };
+}
 
 /**
  * Shows the plan and asks for confirmation, unless the plan is empty. Returns the uids of the objects that the plan

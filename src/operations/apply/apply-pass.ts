@@ -44,8 +44,10 @@ export interface ApplyPassOptions extends PassOptions {
   readonly waitMs?: number | undefined;
   /** The uids of the objects listed in the plan that the user approved. If set, no other object is deleted. */
   readonly deletable?: ReadonlySet<string> | undefined;
-  /** Called with the state of each add-on while `keelson apply` runs, at most four times a second. */
+  /** Called with the state of each add-on while `keelson apply` runs. */
   readonly onProgress?: ((addons: readonly AddonStatus[]) => void) | undefined;
+  /** The interval of `onProgress`. Default: a quarter of a second. */
+  readonly progressEveryMs?: number | undefined;
 }
 
 /**
@@ -197,7 +199,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   const { loop, parts, changes } = opened;
   const { ports, options, signal, stop } = execution;
   const { client, clock, log } = ports;
-  const { waitMs, isBound = false, onProgress } = options;
+  const { waitMs, isBound = false, onProgress, progressEveryMs = PROGRESS_EVERY_MS } = options;
   const [term, changeLog] = [{ client, signal }, new ChangeLog(log)];
   if (opened.former !== undefined) {
     const importing = { ...ports, changeLog, names: parts.names, instance: options.instance };
@@ -223,7 +225,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     followsApis: !isBound,
   };
   const isIdle = untilIdle(loop, term, { ...idle, applied: () => countApplied(changes) });
-  const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), PROGRESS_EVERY_MS);
+  const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), progressEveryMs);
   await loop.run(term, signal, isIdle).finally(async () => {
     clearInterval(progress);
     // After Ctrl-C, store how far the run got. Otherwise `wait` and `rollback` would rely on an outdated status.

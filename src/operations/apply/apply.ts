@@ -14,7 +14,8 @@ import type { PassPorts } from "./open-loop.ts";
 import { passOptions, passPorts } from "./open-loop.ts";
 
 /** How `keelson apply` was called. */
-export interface ApplyOptions extends Pick<ApplyPassOptions, "waitMs" | "deletable" | "onProgress"> {
+export interface ApplyOptions
+  extends Pick<ApplyPassOptions, "waitMs" | "deletable" | "onProgress" | "progressEveryMs"> {
   /**
    * True if the user passed the files on the command line and did not configure leader election. The election is then
    * skipped, unless this host is a control-plane node.
@@ -47,7 +48,14 @@ export async function applyPlan(
 
 function withPass(
   settings: Settings,
-  { io, waitMs, deletable, onProgress, maySkipElection = false }: ApplyOptions & { readonly io: OperationIo },
+  {
+    io,
+    waitMs,
+    deletable,
+    onProgress,
+    progressEveryMs,
+    maySkipElection = false,
+  }: ApplyOptions & { readonly io: OperationIo },
   work: (ports: PassPorts, options: ApplyPassOptions) => Promise<ApplyReport>,
 ): Promise<ApplyReport> {
   return withClient(settings, io, async (client, clusterName) => {
@@ -58,7 +66,7 @@ function withPass(
     // responds, so check for such a daemon separately.
     if (isWorkstation) await rejectOlderDaemon({ client, set: settings.set, signal: io.signal });
     const used: Settings = isWorkstation ? { ...settings, leaderElect: "always" } : settings;
-    const options = { ...passOptions(used, io), waitMs, deletable, onProgress };
+    const options = { ...passOptions(used, io), waitMs, deletable, onProgress, progressEveryMs };
     const journal = openJournal(used, io.log, options.instance);
     try {
       const report = await work({ ...passPorts(used, io, client), journal }, options);
