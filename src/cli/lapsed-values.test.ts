@@ -19,7 +19,10 @@ const NEW = chart("{{ .Values.controller.replicas }}", "controller: {replicas: 1
 const descriptor = (spec: string, annotations = ""): Files => ({
   "web/keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: web, namespace: default, annotations: {${annotations}}}\nspec:\n  chart: chart\n  ${spec}\n`,
 });
-const VALUES = { ...descriptor("valuesFiles: [values.yaml]"), "web/values.yaml": "# ours\nreplicaCount: 7731\n" };
+const VALUES = {
+  ...descriptor("valuesFiles: [values.yaml]"),
+  "web/values.yaml": "replicaCount: 2\nreplicaCount: 7731\n",
+};
 const WARNING = "Warning: web: web/values.yaml:2: replicaCount has no effect: did you mean controller.replicas?";
 
 describe.skipIf(LACKS_PROGRAMS)("a value without effect", { timeout: 120_000 }, () => {
@@ -69,7 +72,7 @@ describe.skipIf(LACKS_PROGRAMS)("a value without effect", { timeout: 120_000 }, 
     const files = folderOf({
       "old.tgz": archiveOf(OLD),
       "new.tgz": archiveOf(NEW),
-      "values.yaml": VALUES["web/values.yaml"],
+      "values.yaml": "# ours\nreplicaCount: 3\n",
     });
     const { run } = checkout({});
     expect((await run(`add web ${files}/old.tgz -f ${files}/values.yaml`)).out).not.toContain("Warning");

@@ -54,7 +54,8 @@ export class DocumentLines {
 
   /** Parses the document again to record field positions. The first parse omits them, to save time and memory. */
   #readAgain(): Pick<ValueDocument, "value" | "positions"> {
-    const [again] = readDocuments(this.#document.text, { withParts: true });
+    // The document has parsed before, so if it repeats a key, its reader allows that.
+    const [again] = readDocuments(this.#document.text, { withParts: true, lastKeyWins: true });
     return again?.kind === "value" ? again : this.#document;
   }
 }

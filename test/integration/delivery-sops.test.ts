@@ -280,4 +280,24 @@ describe.skipIf(!hasPrograms("sops", "age-keygen", "helm", "kustomize"))("files 
     expect(problems).toMatchObject([{ file: "partial.yaml", message: expect.stringContaining("Reconcil") }]);
     expect(JSON.stringify(warnings).match(/only its readable parts/g)).toHaveLength(3);
   });
+
+  it("names a value without effect by its encrypted line, and without the key only if no template reads it", async () => {
+    const files = {
+      ...CHART,
+      "app/chart/templates/a.yaml": configMap("a", "{{ if eq .Values.mode `tls` }}{{ .Values.port }}{{ end }}"),
+      "app/keelson.yaml": descriptor("{chart: chart, valuesFiles: [values.yaml]}"),
+      "app/values.yaml": await station.encrypt(`old: |\n  ${HIDDEN}\n  more\nmode: tls\nport: 1\nolder: x\n`),
+    };
+
+    for (const variables of [{}, { SOPS_AGE_KEY_FILE: await station.ageKey("other") }]) {
+      const { settings, io } = open(files, variables);
+      const { warnings } = await lint(settings, io);
+
+      expect(warnings).toMatchObject([
+        { file: "app/values.yaml", line: 1, keys: ["old"] },
+        { file: "app/values.yaml", line: 4, keys: ["older"] },
+      ]);
+      expect(JSON.stringify(warnings)).not.toContain("7731");
+    }
+  });
 });
