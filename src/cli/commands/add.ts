@@ -9,14 +9,14 @@ export const addCommand: Command = {
   kind: "backed",
   name: "add",
   group: "keep",
-  summary: "create or upgrade a package from release manifests or a chart",
+  summary: "create or upgrade a package from manifests, a kustomization or a chart",
   description:
-    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. With --environment the version and values go into that environment's override, and a new package is disabled in the other environments. It deletes no file that an environment names, and warns if the chart does not render or a value has no effect. Needs no cluster.",
+    "Copies the files, unmodified, into the folder ADDON of the add-on directory and writes its descriptor, keelson.yaml. The objects need no labels. To upgrade, run it again with the next release: the files are replaced and the rest of the descriptor is kept. With --chart it downloads the chart with helm pull; an upgrade keeps the values. With only -f it changes the values of an existing chart. With only --version it downloads that version from where the chart came from. It downloads the remote inputs of a kustomization and the dependencies of a chart; with only ADDON, those that the package lacks. With --environment the version and values go into that environment's override, and a new package is disabled in the other environments. It deletes no file that an environment names, and warns if the chart does not render or a value has no effect. Needs no cluster.",
   operands: [
     { name: "ADDON", help: "name of the package", required: true },
     {
       name: "FILE...",
-      help: "manifests, their folder or a glob (- for standard input); or one chart, as a folder or .tgz",
+      help: "manifests, their folder or a glob (- for standard input); kustomizations, as folders or URLs; or one chart, as a folder or .tgz",
     },
   ],
   options: [
@@ -61,6 +61,7 @@ export const addCommand: Command = {
     { args: "add coredns --chart coredns/coredns --version 1.46.2 -f values.yaml", does: "download a chart" },
     { args: "add coredns --version latest --environment staging", does: "upgrade it in one environment" },
     { args: "add coredns -f values.yaml", does: "change only its values" },
+    { args: "add cilium", does: "download what its kustomization or Chart.yaml names" },
   ],
   exitCodes: [
     { code: EXIT.user, meaning: "a file is invalid, or the folder is not this package; nothing was written" },
@@ -72,11 +73,6 @@ export const addCommand: Command = {
     if ((chart ?? version) !== undefined && files.length > 0)
       throw new KeelsonError("InvalidFlag", `give either FILE or ${chart === undefined ? "--version" : "--chart"}`);
     if (chart === undefined && repo !== undefined) throw new KeelsonError("InvalidFlag", "--repo needs --chart");
-    if ((chart ?? version) === undefined && files.length === 0 && !options.has("values"))
-      throw new KeelsonError(
-        "InvalidFlag",
-        "give FILE (manifests or a chart), --chart, --version, or new values with -f",
-      );
     // Take the environment only from `--environment`, and ignore KEELSON_ENVIRONMENT. The two mean different things here.
     // The variable selects the environment that a cluster uses, while the flag selects the override file that `add` edits.
     const [environment, second] = (givenFlags.has("--environment") && settings.environment) || [];

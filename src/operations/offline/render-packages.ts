@@ -251,7 +251,7 @@ async function renderOne(
     const listed = (): Rendered => ({ objects: renderManifests(found), hooks: [], warnings: [] });
     const { objects, hooks, warnings, chart, traits } =
       found.tree === undefined ? listed() : await renderer.render(found, { kubeVersion }, signal);
-    const refused = chart === undefined ? objects.filter(isHookOutsideSync) : [];
+    const refused = found.descriptor.spec.chart === undefined ? objects.filter(isHookOutsideSync) : [];
     if (refused.length > 0) throw new KeelsonError("Refused", describeHooksOutsideSync(refused));
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
     const problems = warnings.map((message) => packageProblem(folder, { message }));
