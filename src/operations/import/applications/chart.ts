@@ -7,6 +7,7 @@ import { readChartArchive, wholeNumbersIn } from "../../../render/index.ts";
 import { mergeValues } from "../../../source/index.ts";
 import { type AddedFile, chartArchive } from "../../add/chart.ts";
 import { ChartOrigins, ORIGIN_ANNOTATION } from "../../add/chart-origin.ts";
+import { isEncrypted } from "../../add/clear-secrets.ts";
 import { placeChart } from "../../add/place.ts";
 import { isExact } from "../../add/place-chart.ts";
 import { downloading } from "../../add/placement.ts";
@@ -17,7 +18,7 @@ import { parseValues } from "../values-text.ts";
 import type { Source } from "./application.ts";
 import { filtered, type Layer, type Parameter, valuesOf, withoutSecrets } from "./chart-values.ts";
 import { type Building, type Built, expanded, type Folder } from "./source.ts";
-import { filesOf, filesOfArchive, type Start, ValueFiles } from "./value-files.ts";
+import { filesOf, filesOfArchive, type NamedFile, type Start, ValueFiles } from "./value-files.ts";
 
 /** A chart in the package. */
 interface Chart {
@@ -41,7 +42,8 @@ export async function buildChart(building: Building, folder: Folder | undefined)
   const helm = mappingAt(source.spec, "helm");
   const chart = folder === undefined ? await download(building) : await copy(folder);
   const reader = new ValueFiles(building, chart.start);
-  const { layers, integers } = valuesOf(await reader.all(), inlineOf(helm), await parametersOf(building, reader));
+  const named = await reader.all();
+  const { layers, integers } = valuesOf(named, inlineOf(helm), await parametersOf(building, reader));
   const draftOf = (own: readonly Layer[], secretValues: JsonObject): Draft => {
     const secretPaths = wholeNumbersIn(secretValues).map(({ path }) => path);
     return {
@@ -59,20 +61,28 @@ export async function buildChart(building: Building, folder: Folder | undefined)
       secretValues,
     };
   };
-  // The defaults of a chart in Git are the user's too: those of an umbrella chart configure its dependencies.
-  const defaults = chart.files
-    .filter(({ path }) => path === `${chart.path}/values.yaml`)
-    .map((file) => ({ ...file, values: parseValues(file.bytes) ?? {} }));
+  const inChart = valuesFilesIn(chart, named);
   const split = (manifests: readonly string[]): Draft => {
-    const all = [...defaults, ...layers];
-    const values = all.map((each) => each.values).reduce(mergeValues, {});
+    const defaults = inChart.filter(({ path }) => path === `${chart.path}/values.yaml`);
+    const values = [...defaults, ...layers].map((each) => each.values).reduce(mergeValues, {});
     const isSecret = secretTest({ manifests, values, known: [] });
-    const open = all.map((each) => withoutSecrets(each, isSecret));
+    const open = [...inChart, ...layers].map((each) => withoutSecrets(each, isSecret));
     return draftOf(open, filtered(values, isSecret));
   };
   const copied =
     layers.length > 1 ? ["its values files are copied to values/: edits of the originals no longer count"] : [];
   return { draft: draftOf(layers, {}), withoutSecrets: split, notes: [...chart.notes, ...reader.notes, ...copied] };
+}
+
+/** The values files in a chart from Git are the user's too. The defaults of an umbrella chart configure its dependencies. */
+function valuesFilesIn(chart: Chart, named: readonly NamedFile[]): readonly Layer[] {
+  return chart.files.flatMap((file) => {
+    const inner = file.path.slice(chart.path.length + 1);
+    const isValues =
+      /^(?!templates\/|charts\/|crds\/).*(?:values|secrets).*\.ya?ml$/.test(inner) ||
+      named.some(({ bytes }) => bytes.equals(file.bytes));
+    return isValues && !isEncrypted(file.bytes) ? { ...file, values: parseValues(file.bytes) ?? {} } : [];
+  });
 }
 
 async function copy({ root, path, placing }: Folder): Promise<Chart> {
