@@ -51,7 +51,7 @@ export function yaml(...objects: readonly unknown[]): string {
 }
 
 /** The add-on directory is `addons` in the clone, unless it `isOutside`. */
-export async function argoSite(files: Files, { isOutside = false } = {}): Promise<ArgoSite> {
+export async function argoSite(files: Files, { isOutside = false }: { isOutside?: boolean } = {}): Promise<ArgoSite> {
   const server = await startServer({ controllers: false });
   const client = clientOfServer(server);
   onTestFinished(async () => {
