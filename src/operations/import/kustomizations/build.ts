@@ -16,7 +16,6 @@ import { listAt, valueAt } from "../declaration.ts";
 import { valuesFile } from "../draft-files.ts";
 import type { DraftTools } from "../unit.ts";
 import { edited, type Fields, relativeTo } from "./edits.ts";
-import type { UsedNamespaces } from "./own-objects.ts";
 import { scan } from "./scan.ts";
 
 /** A kustomization with these fields changes nothing, so it makes no difference where Flux's fields are. */
@@ -45,18 +44,19 @@ export interface Building {
   readonly edits: Fields;
   readonly located: Located;
   readonly source: KubeObject | undefined;
-  readonly used: UsedNamespaces;
+  /** The objects that it runs. */
+  readonly live: readonly KubeObject[];
 }
 
 /** @throws KeelsonError if a file is missing, or cannot be placed */
 export async function buildsOf(building: Building, tools: DraftTools): Promise<Builds> {
-  const { object, located, source, used } = building;
+  const { object, located, source, live } = building;
   const root = new FileRoot(located.root);
   const folder = relative(root.top, located.path) || ".";
   if (!root.isFolder(folder)) throw new KeelsonError("Refused", `its path ${folder} is no folder`);
   const addons = realPathOf(dirname(tools.folder));
   const own = kustomizationIn(root, folder);
-  const resources = own === undefined ? scan(folder, { root, source, addons, used }) : [folder];
+  const resources = own === undefined ? scan(folder, { root, source, addons }) : [folder];
   const components = listAt(object, "spec.components")
     .map((each) => posix.join(folder, String(each)))
     .filter((path) => root.real(path) !== undefined || valueAt(object, "spec.ignoreMissingComponents") !== true);
@@ -90,12 +90,21 @@ export async function buildsOf(building: Building, tools: DraftTools): Promise<B
       })
       .map((path) => root.read(path));
   const mayDiffer = own !== undefined && Object.keys(edits).length > 0;
-  return { wrapping, inputs, editing: mayDiffer ? editing(wrapping, { root, file: own, located }, tools) : undefined };
+  return {
+    wrapping,
+    inputs,
+    editing: mayDiffer ? editing(wrapping, { root, file: own, located, live }, tools) : undefined,
+  };
 }
 
 function editing(
   { fields: { resources: [path = ""] = [], ...edits }, files, notes }: Build,
-  { root, file, located }: { readonly root: FileRoot; readonly file: string; readonly located: Located },
+  {
+    root,
+    file,
+    located,
+    live,
+  }: Pick<Building, "located" | "live"> & { readonly root: FileRoot; readonly file: string },
   tools: DraftTools,
 ): Build | undefined {
   const folder = posix.dirname(file);
@@ -115,7 +124,10 @@ function editing(
   const note = `${root.shown(file)} is copied to ${copy} in the package, because Flux's fields change it: edits of the original no longer count`;
   return {
     fields: { resources: [posix.dirname(copy)] },
-    files: [...files.filter((each) => each !== placed), valuesFile(copy, edited(own, edits, posix.dirname(copy)))],
+    files: [
+      ...files.filter((each) => each !== placed),
+      valuesFile(copy, edited(own, edits, { folder: posix.dirname(copy), live })),
+    ],
     notes: located.copies || placed ? notes : [...notes, note],
   };
 }

@@ -2,6 +2,7 @@
 
 import { SYSTEM_NAMESPACE } from "../../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
+import { documentsOf } from "../../../manifest/index.ts";
 import {
   equalJson,
   type JsonObject,
@@ -12,9 +13,9 @@ import {
   parseApiVersion,
   parseJson,
 } from "../../../object/index.ts";
+import { isEncrypted } from "../../add/clear-secrets.ts";
 import { Elsewhere } from "../clone.ts";
 import { textAt, valueAt } from "../declaration.ts";
-import { withoutDraftFolder } from "../open-package.ts";
 import { idOf } from "../releases.ts";
 import type { Draft, Drafted, DraftTools } from "../unit.ts";
 import { type Build, type Builds, buildsOf } from "./build.ts";
@@ -33,7 +34,7 @@ import { readKeys } from "./keys.ts";
 import { type Finish, layersOf } from "./layers.ts";
 import { notesOn } from "./notes.ts";
 import { installationTargets, isInstallation } from "./own-objects.ts";
-import { sourcePathOf, targetOf } from "./source.ts";
+import { type SourcePath, sourcePathOf, targetOf } from "./source.ts";
 import { inventoryOf, type Survey, type Surveyed } from "./survey.ts";
 import { copyNameOf, readVariables, type UnitVariables, undefinedIn } from "./variables.ts";
 
@@ -51,40 +52,33 @@ type Trial = (candidate: Candidate, copies?: DeclaredCopies) => Promise<readonly
 /** @throws KeelsonError with the reason why the Kustomization is not imported */
 export async function draftKustomization(unit: Surveyed, survey: Survey, tools: DraftTools): Promise<Drafted> {
   const { object } = unit;
-  const { used, cluster } = survey;
-  const reference = valueAt(object, "spec.sourceRef");
-  const revision = textAt(object, "status.lastAppliedRevision");
-  const wanted = { ...targetOf(reference, unit.namespace), kind: textAt(reference, "kind"), revision };
-  const {
-    source,
-    path,
-    object: sourceObject,
-  } = await sourcePathOf({ ...wanted, path: textAt(object, "spec.path") }, cluster);
+  const { source, path, object: sourceObject } = await sourceOf(unit, survey);
   const located = await tools.clone.locate(source, path);
   const variables = await readVariables(object, survey);
   const edits = editsOf(object, variables.isSecret);
-  const builds = await buildsOf({ object, edits, located, source: sourceObject, used }, tools);
+  const live = await liveObjectsOf(unit, survey);
+  const builds = await buildsOf({ object, edits, located, source: sourceObject, live: [...live.values()] }, tools);
   const { resources = [], components = [] } = builds.wrapping.fields;
+  const nothing = { packages: [], notes: located.notes };
+  if (resources.length + components.length === 0) return nothing;
   const trial = trialOf(unit, tools);
-  const isEmpty = resources.length + components.length === 0;
-  const { candidate, rendered } = isEmpty
-    ? { candidate: undefined, rendered: [] }
-    : await choose(builds, variables, trial);
+  const { candidate, rendered } = await choose(builds, variables, trial);
+  const objects = isKeelsonError(rendered) ? unlessBroken(builds, rendered) : rendered;
   // Nothing proves that this folder has the files of such a source, except that they yield its objects.
-  if (source.url === undefined && !mayBeOf(object, rendered))
+  if (source.url === undefined && !isKeelsonError(rendered) && !mayBeOf(object, rendered))
     throw new Elsewhere(
-      `${path} in ${located.root} does not build its objects${isKeelsonError(rendered) ? ` (${withoutDraftFolder(rendered.message)})` : ""}: run keelson import in the folder of ${source.description}`,
+      `${located.path} has none of its objects: run keelson import in the folder of ${source.description}`,
     );
-  const objects = isKeelsonError(rendered) ? [] : rendered;
   const isShared = (each: KubeObject): boolean => unit.shared.some(({ ref }) => isObject(each, ref));
-  const kept = objects.filter((each) => !isInstallation(each, used) && !isSkipped(each) && !isShared(each));
-  if (candidate === undefined || (kept.length === 0 && !isKeelsonError(rendered)))
-    return { packages: [], notes: located.notes };
+  const kept = objects.filter((each) => !isInstallation(each) && !isSkipped(each) && !isShared(each));
+  if (kept.length === 0 && !isKeelsonError(rendered)) return nothing;
 
-  const stopped = await stoppedAmong(kept, unit, survey);
+  const stopped = [...live].flatMap(([ref, each]) =>
+    isSkipped(each) && kept.some((one) => isObject(one, ref)) ? ref : [],
+  );
   const copies = await declareCopies(unit, survey, { objects, attempt: (each) => trial(candidate, each) });
   const finish = {
-    patches: [...managerPatches(unit), ...installationTargets(objects, used).map(leavingOut), ...markPatches(objects)],
+    patches: [...managerPatches(unit), ...installationTargets(objects).map(leavingOut), ...markPatches(objects)],
     transformers: metadataTransformers(object, Object.keys(candidate.variables).length > 0),
     named: [...unit.shared.map(({ ref }) => leavingOut(targetOfRef(ref))), ...stopped.map(stoppedPatch)],
     ...copies,
@@ -100,13 +94,38 @@ export async function draftKustomization(unit: Surveyed, survey: Survey, tools: 
         `Flux was stopped on ${kind} ${name}, so its mode is EnsureExists: remove that patch to reconcile it`,
     ),
   ];
-  return { packages: [draftOf(object, candidate, finish)], notes };
+  return { packages: [draftOf(unit, candidate, finish)], notes };
 }
 
-function draftOf({ spec }: KubeObject, candidate: Candidate, finish: Finish): Draft {
+function sourceOf({ object, namespace }: Surveyed, { cluster }: Survey): Promise<SourcePath> {
+  const reference = valueAt(object, "spec.sourceRef");
+  const wanted = {
+    ...targetOf(reference, namespace),
+    kind: textAt(reference, "kind"),
+    path: textAt(object, "spec.path"),
+  };
+  return sourcePathOf({ ...wanted, revision: textAt(object, "status.lastAppliedRevision") }, cluster);
+}
+
+/**
+ * The objects as they are written, if the render may only lack a key. The package is then of use, although it cannot be
+ * compared yet.
+ *
+ * @throws the render's error otherwise
+ */
+function unlessBroken(builds: Builds, error: KeelsonError): readonly KubeObject[] {
+  const inputs = builds.inputs();
+  if (!inputs.some(isEncrypted)) throw error;
+  return inputs
+    .flatMap((each) => documentsOf(each))
+    .filter((each): each is KubeObject => textAt(each, "metadata.name") !== "");
+}
+
+function draftOf({ object: { spec }, namespace, kept }: Surveyed, candidate: Candidate, finish: Finish): Draft {
+  // No package has Flux's Namespace, but Keelson creates that of a descriptor if it is missing.
+  const fallback = kept.some((each) => each.namespace === namespace) ? namespace : "default";
   return {
-    // Without a target namespace, Flux rejects an object that names none.
-    namespace: textAt(spec, "targetNamespace") || "default",
+    namespace: textAt(spec, "targetNamespace") || fallback,
     annotations: { [PRUNE_ANNOTATION]: textAt(spec, "deletionPolicy") === "Orphan" ? PRUNE_CONFIRM : undefined },
     spec: { kustomize: ".", ...candidate.variables },
     files: layersOf(candidate, finish),
@@ -117,7 +136,7 @@ function trialOf(unit: Surveyed, tools: DraftTools): Trial {
   return async (candidate, { objects, replacements } = { objects: [], replacements: [] }) => {
     const finish = { patches: managerPatches(unit), transformers: [], objects: [FILLER, ...objects], replacements };
     try {
-      const rendered = await tools.render(draftOf(unit.object, candidate, finish));
+      const rendered = await tools.render(draftOf(unit, candidate, finish));
       const own = rendered.objects.filter(({ apiVersion }) => apiVersion !== FILLER.apiVersion);
       return own.map(({ body }) => parseJson(body) as KubeObject);
     } catch (error) {
@@ -161,8 +180,7 @@ function sorted(objects: readonly KubeObject[]): JsonObject {
   );
 }
 
-function mayBeOf(kustomization: KubeObject, rendered: Awaited<ReturnType<Trial>>): boolean {
-  if (isKeelsonError(rendered)) return false;
+function mayBeOf(kustomization: KubeObject, rendered: readonly KubeObject[]): boolean {
   const refs = inventoryOf(kustomization);
   return rendered.length === 0 || rendered.some((each) => refs.some((ref) => isObject(each, ref)));
 }
@@ -175,18 +193,13 @@ function isObject({ apiVersion, kind, metadata }: KubeObject, ref: ObjectRef): b
   );
 }
 
-/** The objects that have one of Flux's marks in the cluster, but not in Git. */
-async function stoppedAmong(
-  objects: readonly KubeObject[],
-  { kept }: Surveyed,
-  { cluster }: Survey,
-): Promise<readonly ObjectRef[]> {
-  const stopped: ObjectRef[] = [];
-  for (const ref of kept.filter((each) => objects.some((object) => isObject(object, each)))) {
+async function liveObjectsOf({ kept }: Surveyed, { cluster }: Survey): Promise<ReadonlyMap<ObjectRef, KubeObject>> {
+  const all = new Map<ObjectRef, KubeObject>();
+  for (const ref of kept) {
     const live = await cluster.get(ref, ref);
-    if (live !== undefined && isSkipped(live)) stopped.push(ref);
+    if (live !== undefined) all.set(ref, live);
   }
-  return stopped;
+  return all;
 }
 
 async function declareCopies(

@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import { documentsOf } from "../../../manifest/index.ts";
-import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
+import { fieldOf, isJsonObject, type JsonObject, type KubeObject, leavesOf } from "../../../object/index.ts";
 import { describeClearSecret } from "../../add/clear-secrets.ts";
 import type { SecretTest } from "../credentials.ts";
 import { listAt, textAt } from "../declaration.ts";
@@ -44,19 +44,16 @@ export function editsOf({ spec }: KubeObject, isSecret: SecretTest): Fields {
 }
 
 /** Edits a kustomization as Flux does. `folder` is its place in the package. */
-export function edited(own: JsonObject, { components = [], ...edits }: Fields, folder: string): JsonObject {
+export function edited(
+  own: JsonObject,
+  { components = [], ...edits }: Fields,
+  { folder, live }: { readonly folder: string; readonly live: readonly KubeObject[] },
+): JsonObject {
   const images = [...listAt(own, "images")];
   for (const image of listAt(edits, "images")) {
     const at = images.findIndex((each) => textAt(each, "name") === textAt(image, "name"));
-    // A tag or a digest replaces both.
-    const isPinned = ["newTag", "digest"].some((field) => textAt(image, field) !== "");
     if (at < 0) images.push(image);
-    else
-      images[at] = withoutEmpty({
-        ...Object(images[at]),
-        ...(isPinned && { newTag: "", digest: "" }),
-        ...Object(image),
-      });
+    else images[at] = mergedImage(images[at], image, live);
   }
   const lists = withoutEmpty({
     patches: [...listAt(own, "patches"), ...listAt(edits, "patches")],
@@ -64,6 +61,18 @@ export function edited(own: JsonObject, { components = [], ...edits }: Fields, f
     images,
   });
   return { ...own, ...edits, ...lists };
+}
+
+/** Flux 2.8 replaces an entry of the same name, and later versions merge the two. The images that run show which it was. */
+function mergedImage(own: unknown, image: unknown, live: readonly KubeObject[]): JsonObject {
+  const running = leavesOf(live).flatMap(({ keys, value }) => (keys.at(-1) === "image" ? String(value) : []));
+  // A tag or a digest replaces both.
+  const isPinned = ["newTag", "digest"].some((field) => textAt(image, field) !== "");
+  const merged = withoutEmpty({ ...Object(own), ...(isPinned && { newTag: "", digest: "" }), ...Object(image) });
+  const name = textAt(merged, "newName") || textAt(merged, "name");
+  const version = textAt(merged, "digest") || textAt(merged, "newTag");
+  const runs = running.some((each) => each.startsWith(name) && each.endsWith(version));
+  return runs || running.length === 0 ? merged : Object(image);
 }
 
 /** How a kustomization in a folder of the package names a path that is relative to the package. */

@@ -25,9 +25,6 @@ export const FLUX_CHARTS: readonly string[] = [
   ...["flux2", "flux"],
 ];
 
-/** The namespaces that something other than Flux uses. Flux's own Namespace stays in a package only if it is among them. */
-export type UsedNamespaces = ReadonlySet<string>;
-
 export function isFluxKind({ group }: Pick<GroupKind, "group">): boolean {
   return FLUX_GROUP.test(group);
 }
@@ -42,18 +39,17 @@ export function mayBeInstallation({ kind }: Pick<GroupKind, "kind">): boolean {
 }
 
 /** Whether an object belongs to Flux's installation. */
-export function isInstallation({ kind, metadata }: KubeObject, used: UsedNamespaces): boolean {
-  const isUsed = kind === "Namespace" && used.has(metadata?.name ?? "");
-  return mayBeInstallation({ kind }) && !isUsed && LABELS.some(([key, value]) => metadata?.labels?.[key] === value);
+export function isInstallation({ kind, metadata }: KubeObject): boolean {
+  return mayBeInstallation({ kind }) && LABELS.some(([key, value]) => metadata?.labels?.[key] === value);
 }
 
 /** The patch targets that select the installation among these objects, and whatever is added to it later. */
-export function installationTargets(objects: readonly KubeObject[], used: UsedNamespaces): readonly JsonObject[] {
-  return LABELS.flatMap(([key, value]) => {
-    const own = objects.filter((each) => each.metadata.labels?.[key] === value && isInstallation(each, used));
-    const kinds = KINDS.filter((kind) => kind !== "Namespace" || own.some((each) => each.kind === kind));
-    return own.length === 0 ? [] : { kind: kinds.join("|"), labelSelector: `${key}=${value}` };
-  });
+export function installationTargets(objects: readonly KubeObject[]): readonly JsonObject[] {
+  return LABELS.flatMap(([key, value]) =>
+    objects.some((each) => each.metadata?.labels?.[key] === value && isInstallation(each))
+      ? { kind: KINDS.join("|"), labelSelector: `${key}=${value}` }
+      : [],
+  );
 }
 
 /** The chart of a HelmRelease that installs Flux or its operator; undefined for any other. */

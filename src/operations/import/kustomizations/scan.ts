@@ -6,7 +6,7 @@ import { documentsOf } from "../../../manifest/index.ts";
 import { isJsonObject, type KubeObject } from "../../../object/index.ts";
 import { kustomizationIn, readKustomization } from "../../../source/index.ts";
 import type { FileRoot } from "../../add/file-root.ts";
-import { hasFluxKind, isInstallation, type UsedNamespaces } from "./own-objects.ts";
+import { hasFluxKind, isInstallation } from "./own-objects.ts";
 import { isIgnored } from "./source-ignore.ts";
 
 /** What a scan leaves out. */
@@ -16,7 +16,6 @@ export interface Scanning {
   readonly source: KubeObject | undefined;
   /** The real path of the add-on directory. */
   readonly addons: string;
-  readonly used: UsedNamespaces;
 }
 
 /**
@@ -40,14 +39,12 @@ export function scan(folder: string, scanning: Scanning): readonly string[] {
     });
 }
 
-function isOnlyFlux(file: string, { root, used }: Scanning): boolean {
+function isOnlyFlux(file: string, { root }: Scanning): boolean {
   const bytes = root.read(file);
   const documents = documentsOf(bytes);
   // A file that does not parse stays, so that the render reports it.
   if (documents.length === 0) return /^(?:\s|#.*|---)*$/.test(String(bytes));
-  return documents.every(
-    (each) => hasFluxKind(each) || (isJsonObject(each) && isInstallation(each as KubeObject, used)),
-  );
+  return documents.every((each) => hasFluxKind(each) || (isJsonObject(each) && isInstallation(each as KubeObject)));
 }
 
 function buildsOnlyFlux(file: string, scanning: Scanning): boolean {

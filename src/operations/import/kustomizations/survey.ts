@@ -1,11 +1,11 @@
 // What the cluster says about all Kustomizations together: which objects each has, and what they share.
 
-import { MANAGER_KINDS, releaseOfHelmRelease } from "../../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../../controllers/addon/index.ts";
 import { type KubeObject, managerMarksOf, type ObjectRef, refKey } from "../../../object/index.ts";
 import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../releases.ts";
 import type { Manager } from "../unit.ts";
-import { fluxChartOf, isFluxKind, isInstallation, mayBeInstallation, type UsedNamespaces } from "./own-objects.ts";
+import { fluxChartOf, isFluxKind, isInstallation, mayBeInstallation } from "./own-objects.ts";
 
 /** One Kustomization, with what is known about its objects. */
 export interface Surveyed extends ReleaseName {
@@ -22,12 +22,11 @@ export interface Survey {
   readonly cluster: ClusterObjects;
   readonly all: readonly Surveyed[];
   readonly helmReleases: readonly KubeObject[];
-  readonly used: UsedNamespaces;
 }
 
 export async function survey(cluster: ClusterObjects): Promise<Survey> {
   const objects = await cluster.list(MANAGER_KINDS.Kustomization);
-  if (objects.length === 0) return { cluster, all: [], helmReleases: [], used: new Set() };
+  if (objects.length === 0) return { cluster, all: [], helmReleases: [] };
   const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
   const managers = [...objects, ...helmReleases, ...(await cluster.list(MANAGER_KINDS.HelmChart))];
   const inventories = new Map(objects.map((each) => [each, inventoryOf(each)]));
@@ -35,7 +34,7 @@ export async function survey(cluster: ClusterObjects): Promise<Survey> {
   for (const [object, refs] of inventories)
     for (const key of refs.map(refKey)) declarers.set(key, [...(declarers.get(key) ?? []), idOf(nameOf(object))]);
 
-  const found: (Surveyed & { readonly labelled: readonly KubeObject[] })[] = [];
+  const all: Surveyed[] = [];
   for (const [object, refs] of inventories) {
     const own = refs.filter((ref) => !isFluxKind(ref) && !isK3sChart(ref));
     const installation = await installationAmong(own, cluster);
@@ -43,20 +42,9 @@ export async function survey(cluster: ClusterObjects): Promise<Survey> {
     const shared = await sharedAmong(rest, { id: idOf(nameOf(object)), declarers }, cluster);
     const kept = rest.filter((ref) => !shared.some((each) => each.ref === ref));
     const children = childrenOf(object, refs, managers);
-    found.push({ ...nameOf(object), object, children, kept, shared, labelled: [...installation.values()] });
+    all.push({ ...nameOf(object), object, children, kept, shared });
   }
-  const used = new Set([
-    ...found.flatMap(({ kept }) => kept.map(({ namespace }) => namespace)),
-    ...helmReleases.map((each) => releaseOfHelmRelease(each).namespace),
-  ]);
-  const all = found.map(({ labelled, ...each }) => {
-    const names = labelled.filter((one) => !isInstallation(one, used)).map((one) => nameOf(one).name);
-    return {
-      ...each,
-      kept: [...each.kept, ...names.map((name) => ({ group: "", kind: "Namespace", namespace: "", name }))],
-    };
-  });
-  return { cluster, all, helmReleases, used };
+  return { cluster, all, helmReleases };
 }
 
 export function nameOf({ metadata: { namespace = "", name = "" } }: KubeObject): ReleaseName {
@@ -100,17 +88,13 @@ function childrenOf(parent: KubeObject, refs: readonly ObjectRef[], managers: re
   });
 }
 
-/** Only a Kustomization with Flux's CRDs installs Flux, so the objects of all others cost no request. */
-async function installationAmong(
-  refs: readonly ObjectRef[],
-  cluster: ClusterObjects,
-): Promise<ReadonlyMap<ObjectRef, KubeObject>> {
-  const found = new Map<ObjectRef, KubeObject>();
-  const isFluxCrd = ({ kind, name }: ObjectRef): boolean =>
-    kind === "CustomResourceDefinition" && isFluxKind({ group: name.replace(/^[^.]*\./, "") });
-  for (const ref of refs.some(isFluxCrd) ? refs.filter(mayBeInstallation) : []) {
+/** Reads the objects only if a name suggests that they are Flux's. */
+async function installationAmong(refs: readonly ObjectRef[], cluster: ClusterObjects): Promise<ReadonlySet<ObjectRef>> {
+  const found = new Set<ObjectRef>();
+  const isSign = ({ name }: ObjectRef): boolean => /\bfluxcd\.|(?:source|kustomize)-controller$|^flux-/.test(name);
+  for (const ref of refs.some(isSign) ? refs.filter(mayBeInstallation) : []) {
     const live = await cluster.get(ref, ref);
-    if (live !== undefined && isInstallation(live, new Set())) found.set(ref, live);
+    if (live !== undefined && isInstallation(live)) found.add(ref);
   }
   return found;
 }
