@@ -98,13 +98,20 @@ function undeclaredKeys(
   );
 }
 
+/** The key of the label by which Argo CD tracks an object; undefined if it does not, or by its annotation. */
+export function trackingLabelOf({ metadata: { labels, annotations, managedFields } }: KubeObject): string | undefined {
+  if (annotations?.[TRACKING_ID] !== undefined) return undefined;
+  // Most charts set the instance label themselves, so it is a mark only on an object that Argo CD has written.
+  const isWritten = managedFields?.some(({ manager }) => isControllerOf("Application", manager)) === true;
+  return isWritten ? INSTANCE_LABELS.find((key) => labels?.[key]) : undefined;
+}
+
 function applicationOf(object: KubeObject): string | undefined {
-  const { labels, annotations, managedFields } = object.metadata;
+  const { labels, annotations } = object.metadata;
   const id = annotations?.[TRACKING_ID];
   if (id === undefined) {
-    // Most charts set the instance label themselves, so it is a mark only on an object that Argo CD has written.
-    const isWritten = managedFields?.some(({ manager }) => isControllerOf("Application", manager)) === true;
-    return isWritten ? INSTANCE_LABELS.map((key) => labels?.[key]).find(Boolean) : undefined;
+    const key = trackingLabelOf(object);
+    return key && labels?.[key];
   }
   // Argo CD ignores an id that an operator has copied from another object. That of a cluster-wide object has any namespace.
   const [, application, groupKind, namespace, name] = /^([^:]+):([^:]*):([^/]*)\/(.+)$/.exec(id) ?? [];
