@@ -1,4 +1,5 @@
 // Checks that two tools have left the same objects in their clusters.
+import { eventually } from "../../test/control-plane/eventually.ts";
 import type { ApiClient } from "../api-client.ts";
 import { ORIGINS } from "../public-origins.ts";
 
@@ -43,7 +44,11 @@ const BY_ORDER = "Ingress harbor/harbor-ingress .spec.ingressClassName";
 
 /** Reads every object that an add-on may have declared. */
 export async function readEndState(client: ApiClient): Promise<EndState> {
-  const get = async <T>(path: string): Promise<T> => JSON.parse((await client.send({ method: "GET", path })).body);
+  const get = async <T>(path: string): Promise<T> => {
+    // The first list of a custom resource gets HTTP 429 until the API server has filled its cache.
+    const { body } = await eventually(`${path} can be read`, () => client.send({ method: "GET", path }));
+    return JSON.parse(body);
+  };
   const { groups } = await get<{ groups: readonly { preferredVersion: { groupVersion: string } }[] }>("/apis");
   const objects: (readonly [string, Listed])[] = [];
   for (const base of ["/api/v1", ...groups.map((group) => `/apis/${group.preferredVersion.groupVersion}`)]) {
