@@ -73,6 +73,7 @@ export interface ViewPorts extends FilesPorts {
 const REVISION_OPEN_MS = 5_000;
 /** How long a new leader waits for the rest of a copy. */
 const NEW_LEADER_MS = 10_000;
+const NOTHING: ReadonlySet<string> = new Set();
 const NO_NODES: ReadonlyMap<string, NodeEntry> = new Map();
 
 /** Assembles the `Situation` from the state, the files and the other parts, and caches it until one of them changes. */
@@ -86,6 +87,8 @@ export class CurrentView implements SetView {
   readonly #choices: Choices = new Choices();
   readonly #manifests: WeakMap<Member, readonly [stored: ManifestObject, own: ManifestObject]> = new WeakMap();
   #situation: Situation | undefined;
+  /** What users have requested, and what the situation has of that. */
+  #requested: Requests | undefined;
   #requests: Requests | undefined;
   #files: { readonly inputs: readonly unknown[]; readonly files: Files | undefined } | undefined;
   #edits: Edit[] = [];
@@ -245,7 +248,9 @@ export class CurrentView implements SetView {
 
   /** Called when a request, a verdict or a package has changed. */
   invalidate(): void {
-    [this.#situation, this.#requests] = [undefined, undefined];
+    this.#situation = undefined;
+    this.#requested = undefined;
+    this.#requests = undefined;
     this.#choices.reset();
   }
 
@@ -324,13 +329,19 @@ export class CurrentView implements SetView {
 
   /** The add-ons that are paused now. The situation of a plan has none. */
   get pausedAddons(): ReadonlySet<string> {
-    return requestsOf(this.control, this.#ports.clock.now()).pausedAddons;
+    return this.#realRequests().pausedAddons;
+  }
+
+  #realRequests(): Requests {
+    this.#requested ??= requestsOf(this.control, this.#ports.clock.now());
+    return this.#requested;
   }
 
   /** A plan shows what happens once the pauses have ended. The engine still knows them, and lists those steps as paused. */
   #currentRequests(): Requests {
-    const { control } = this;
-    return requestsOf(this.#ports.keeper.isPreview ? { ...control, pauses: [] } : control, this.#ports.clock.now());
+    const real = this.#realRequests();
+    if (!this.#ports.keeper.isPreview) return real;
+    return { ...real, pausedAddons: NOTHING, pausedFiles: NOTHING, pausedObjects: NOTHING };
   }
 
   #currentFiles(): Files | undefined {
@@ -393,7 +404,7 @@ export class CurrentView implements SetView {
     const awaitsWrite = (key: string): boolean =>
       !state.inventory.has(key) || !this.isDeclared || !engine.health.isSynced || !packages.isWrittenOrStuck(key);
     if (!this.#ports.keeper.isPreview) return Object.assign(live, { awaitsWrite });
-    const real = { requests: requestsOf(this.control, this.#ports.clock.now()), state: this.#ports.keeper.stored };
+    const real = { requests: this.#realRequests(), state: this.#ports.keeper.stored };
     return {
       ...live,
       willApply: (key) => !this.#refusals.has(key),
