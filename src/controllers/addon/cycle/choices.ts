@@ -20,6 +20,8 @@ export class Choices {
   #indexed: { readonly inventory: State["inventory"]; readonly items: ReadonlyMap<string, Items> } | undefined;
   /** Undefined until all add-ons have been looked at. */
   #open: readonly string[] | undefined;
+  /** No choice has been cached since the last {@link touch}. */
+  #isTouched = false;
 
   /** The add-ons that wait for something in the cluster. Undefined if any add-on may be due. */
   get open(): readonly string[] | undefined {
@@ -34,6 +36,9 @@ export class Choices {
 
   /** Forgets the choices that depend on the cluster. */
   touch(): void {
+    // Each write is an event, and during an installation all add-ons are open.
+    if (this.#isTouched) return;
+    this.#isTouched = true;
     if (this.#open === undefined) this.#choices.clear();
     for (const name of this.#open ?? []) this.#choices.delete(name);
   }
@@ -47,6 +52,7 @@ export class Choices {
     const subject = named(situation.state, name);
     const choice = subject && (this.#choices.get(name) ?? choose(situation, subject));
     if (choice !== undefined) this.#choices.set(name, choice);
+    this.#isTouched = false;
     return choice;
   }
 

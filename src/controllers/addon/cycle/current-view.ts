@@ -381,6 +381,7 @@ export class CurrentView implements SetView {
   #cluster(): ClusterView {
     const { state } = this;
     const { engine, packages, health, removals } = this.#ports.parts();
+    let jobs: ClusterView["jobs"] | undefined;
     const live: ClusterView = {
       ...clusterView(state, {
         engine,
@@ -394,7 +395,9 @@ export class CurrentView implements SetView {
         failureOf: (name) => health.failureOf(name),
       }),
       get jobs() {
-        return packages.jobs;
+        // Finding them takes a pass over all packages, and the core asks for each add-on.
+        jobs ??= packages.jobs;
+        return jobs;
       },
       get apis() {
         return packages.apis;

@@ -13,11 +13,13 @@ import { suspendedByImport, suspendedByInvalidPauses } from "../control/suspensi
 import type { AddonSnapshot } from "../desired/pipeline.ts";
 import { finishConversion } from "../migration/index.ts";
 import { ChangeMemory } from "../status/change-memory.ts";
-import { activeArtifact, lagOf, newestRevision } from "../status/source-state.ts";
+import { lagOf } from "../status/source-state.ts";
 import type { StatusInput } from "../status/status.ts";
 import type { LeaderReport, StatusReport } from "../status/status-reports.ts";
 import { StatusWriter } from "../status/status-writer.ts";
 import { isConverting } from "../store/fence.ts";
+import { gatherEvents } from "./gather-events.ts";
+import { JournalContext } from "./journal-context.ts";
 import { changeEntry, type Entry } from "./journal-entries.ts";
 import { loopStatus } from "./loop-status.ts";
 import { AGAIN_MS, LoopSteps } from "./loop-steps.ts";
@@ -51,8 +53,6 @@ export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
 }
 
 const SELF_CHECK_MS = 5 * 60_000;
-/** How long to wait for more events. Health checks iterate over all objects, so they wait longer. */
-const TOGETHER_MS = { decisions: 20, health: 100 } as const;
 const RETRY_MS = 2_000;
 const STORE_RETRY_MS = 5_000;
 /** How long the first decision waits for the engine to list the cluster. */
@@ -68,6 +68,7 @@ export class AddonLoop {
   readonly #options: LoopOptions;
   readonly #signal: AbortSignal;
   readonly #memory: ChangeMemory = new ChangeMemory();
+  readonly #context: JournalContext = new JournalContext();
   readonly #changed: Signal = new Signal();
   readonly #writer: StatusWriter | undefined;
   readonly #steps: LoopSteps;
@@ -243,7 +244,8 @@ export class AddonLoop {
 
   /** Runs the loop until `stopping` aborts, or until `isDone` returns true after an iteration. */
   async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
-    const [{ applySet, health }, { clock }] = [this.parts, this.#ports];
+    const { applySet } = this.parts;
+    const { clock } = this.#ports;
     this.#writer?.begin(term);
     if (this.#options.prune.isPartial !== true) applySet?.follow(term);
     this.#isRunning = true;
@@ -255,7 +257,7 @@ export class AddonLoop {
         const waitMs = isDone === undefined ? againMs : Math.min(againMs, AGAIN_MS);
         const cancel = waitMs === Infinity ? undefined : clock.after(waitMs, () => this.#changed.notify());
         await this.#changed.wait(stopping).finally(cancel);
-        if (!this.#isUrgent) await clock.sleep(health.isUsed ? TOGETHER_MS.health : TOGETHER_MS.decisions, stopping);
+        await gatherEvents(this.parts, { clock, isUrgent: () => this.#isUrgent }, stopping);
       }
     } finally {
       this.#isRunning = false;
@@ -320,7 +322,7 @@ export class AddonLoop {
   /** Appends to the journal, but only during a leadership term. */
   note(entry: Entry): void {
     if (this.#term?.signal.aborted !== false) return;
-    const artifact = activeArtifact(this.parts.cycle);
+    const { artifact } = this.#context.of(this.parts.cycle);
     this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
   }
 
@@ -380,7 +382,7 @@ export class AddonLoop {
     const listener = this.#options.listener.engine;
     return {
       onChange: (change: Change) => {
-        this.note(changeEntry(change, newestRevision(this.parts.cycle)));
+        this.note(changeEntry(change, this.#context.of(this.parts.cycle).revision));
         this.#memory.note(change);
         listener.onChange(change);
       },
