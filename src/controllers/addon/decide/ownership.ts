@@ -79,8 +79,14 @@ function isShared({ state, areAlike }: Situation, owner: Named, [key, member]: r
 export function placementsOf(situation: Situation, claim: Claim): Placements {
   const placements = new Map<ObjectKey, Member | undefined>();
   for (const [key, member] of claim.version.manifests.members) {
-    if (keeperOf(situation, claim, key) !== undefined) continue;
     const item = situation.state.inventory.get(key);
+    // Nearly every object is the add-on's own and unchanged. Only a pause could give it another manifest.
+    const isUnchanged = item?.addon === claim.name && memberOf(item)?.digest === member.digest;
+    if (isUnchanged && !staysPaused(situation, key, [item.member, member])) {
+      placements.set(key, member);
+      continue;
+    }
+    if (keeperOf(situation, claim, key) !== undefined) continue;
     const before = exists(situation, key) ? item?.member : memberOf(item);
     const isPaused = staysPaused(situation, key, [before, member]);
     const waits = isPaused || hasInvalidOverride(member) || waitsByItself(situation, claim, member);
