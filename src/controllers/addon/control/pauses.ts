@@ -137,13 +137,19 @@ export function pausedUntil(
   const ends = new Map<string, number>();
   for (const { target, until } of pauses)
     ends.set(targetKey(target), Math.max(until, ends.get(targetKey(target)) ?? 0));
+  const byUsers: PausedUntil = (ref, file, of) =>
+    later(later(ends.get(`object ${refKey(ref)}`), ends.get(`file ${file}`)), ends.get(`addon ${of?.addon}`));
+  // The engine asks about every object whenever one of the reasons changes.
+  const reasons = [ends.size === 0 ? undefined : byUsers, ...others].filter((reason) => reason !== undefined);
   return (ref, file, of) => {
-    const keys = [`object ${refKey(ref)}`, `file ${file}`, `addon ${of?.addon}`];
-    const found = [...keys.map((key) => ends.get(key)), ...others.map((other) => other?.(ref, file, of))].filter(
-      (end) => end !== undefined,
-    );
-    return found.length === 0 ? undefined : Math.max(...found);
+    let end: number | undefined;
+    for (const reason of reasons) end = later(end, reason(ref, file, of));
+    return end;
   };
+}
+
+function later(a: number | undefined, b: number | undefined): number | undefined {
+  return a === undefined || b === undefined ? (a ?? b) : Math.max(a, b);
 }
 
 function targetKey(target: PauseTarget): string {
