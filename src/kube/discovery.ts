@@ -1,3 +1,4 @@
+import { deflateRawSync, inflateRawSync } from "node:zlib";
 import { waitFor } from "../async/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import { apiVersionOf, type GroupKind, type GroupVersionKind, groupKindKey } from "../object/index.ts";
@@ -21,15 +22,18 @@ interface Snapshot {
   readonly byGroupKind: ReadonlyMap<string, readonly ApiResource[]>;
   readonly unavailableGroups: readonly string[];
   /** The responses of aggregated discovery, by path. */
-  readonly documents: ReadonlyMap<string, RawResponse>;
+  readonly documents: ReadonlyMap<string, Compressed>;
 }
+
+/** A response whose body is deflated, with one character per byte. Only a render reads it, so most daemons never do. */
+type Compressed = Omit<RawResponse, "body"> & { readonly deflated: string };
 
 /** The last response for `/api` or `/apis`. */
 interface RootAnswer {
   readonly root: Root;
   readonly etag: string | undefined;
   /** Undefined unless the response is aggregated discovery. */
-  readonly document: RawResponse | undefined;
+  readonly document: Compressed | undefined;
   readonly versions: readonly ServedVersion[];
 }
 
@@ -75,7 +79,8 @@ export class CachedDiscovery implements Discovery {
     // Without aggregated discovery, a reload would request every group, and the other program would then do so again.
     if (accept !== AGGREGATED_ACCEPT || (known !== undefined && known.document === undefined)) return new Map();
     this.invalidate("groups");
-    return (await this.#snapshot(signal)).documents;
+    const { documents } = await this.#snapshot(signal);
+    return new Map([...documents].map(([root, document]) => [root, inflated(document)]));
   }
 
   invalidate(scope?: "groups"): void {
@@ -135,7 +140,7 @@ export class CachedDiscovery implements Discovery {
     const loaded = {
       root,
       etag: isWhole ? answer.headers.etag : undefined,
-      document: isWhole ? { status: answer.status, contentType, body: answer.text } : undefined,
+      document: isWhole ? compressed({ status: answer.status, contentType, body: answer.text }) : undefined,
       versions,
     };
     this.#answers.set(root, loaded);
@@ -184,6 +189,14 @@ export class CachedDiscovery implements Discovery {
       isRepeatable,
     });
   }
+}
+
+function compressed({ body, ...rest }: RawResponse): Compressed {
+  return { ...rest, deflated: deflateRawSync(body, { level: 1 }).toString("latin1") };
+}
+
+function inflated({ deflated, ...rest }: Compressed): RawResponse {
+  return { ...rest, body: inflateRawSync(Buffer.from(deflated, "latin1")).toString() };
 }
 
 /**
