@@ -66,6 +66,12 @@ export class LoopSteps {
     });
   }
 
+  /** Whether the cluster has been compared with the state, and no decision, render, hook or write is under way. */
+  get isAtRest(): boolean {
+    const { engine, packages } = this.#parts;
+    return engine.health.isSynced && !engine.isBusy && !packages.isBusy && !this.cycle.isDue;
+  }
+
   /** Reads the state again. Do not call it while a step runs. */
   async reload(signal: AbortSignal): Promise<void> {
     const { keeper, names, cycle } = this.#parts;
@@ -101,6 +107,7 @@ export class LoopSteps {
     if (decided.status === "rejected") throw decided.reason;
     await nodes?.expire(term);
     if (!packages.isBusy && !this.cycle.isDue) cycle.free();
+    if (this.#context.isDaemon && this.isAtRest) cycle.bodies.compress();
     const isSettling = isChanging(cycle.situation) && hasAcceptedFiles(cycle.situation);
     const distrustsMs = cycle.distrustsUntil - this.#ports.clock.monotonic();
     const delays = [

@@ -32,6 +32,23 @@ describe("the stored manifests", () => {
     expect([other.size, other.get(memberOf("b")), other.has(keysOf(["b"])[0]!)]).toEqual([1, undefined, true]);
   });
 
+  it("keep their identity and text when the long ones are compressed, and can still be stored", async () => {
+    const { bodies, reader } = await written();
+    const long = manifestOf("long", "Schlüssel ✓ ".repeat(1_000));
+    const short = manifestOf("short");
+    const before = structuredClone([long, short]);
+    bodies.add([long, short]);
+
+    bodies.compress();
+
+    const keepsText = (manifest: object) => "value" in Object.getOwnPropertyDescriptor(manifest, "body")!;
+    expect([long, short].map(keepsText)).toEqual([false, true]);
+    expect([{ ...long }, { ...short }]).toEqual(before);
+    expect(bodies.get(memberFor(long))).toBe(long);
+    const packs = await bodies.write([keyOfManifest(long)], signal);
+    expect((await reader(packs).load([memberFor(long)], signal))[0]?.body).toBe(before[0]?.body);
+  });
+
   it("have the file of their member, although a move stores nothing", async () => {
     const { bodies } = await written(["a"]);
     const moved = memberFor(manifestOf("a", "1", "moved.yaml"));

@@ -4,6 +4,7 @@ import { KeelsonError } from "../../../errors/index.ts";
 import { manifestOfBody, type PackRef, packLines, type SecretStore } from "../../../history/index.ts";
 import { type ManifestObject, type PackageRef, withPackage } from "../../../manifest/index.ts";
 import type { Member } from "../decide/index.ts";
+import { compressBody } from "./compress-body.ts";
 import { bodyKeyOf, keyOfManifest } from "./members.ts";
 
 /** One pack, with the keys of its content. */
@@ -29,6 +30,7 @@ interface Head extends Pick<ManifestObject, "digest" | "origin" | "initial" | "h
 export class Bodies {
   readonly #secrets: () => SecretStore;
   readonly #cache: Map<string, Content> = new Map();
+  #hasNewManifests = false;
   #packs: readonly BodyPack[] = [];
   readonly #packOf: Map<string, BodyPack> = new Map();
 
@@ -39,6 +41,7 @@ export class Bodies {
   /** Makes manifests available. They are stored with the first state that refers to them. */
   add(manifests: Iterable<ManifestObject>): void {
     for (const manifest of manifests) this.#cache.set(keyOfManifest(manifest), manifest);
+    this.#hasNewManifests = true;
   }
 
   /** Like {@link add}, for the overrides with this digest. */
@@ -84,6 +87,7 @@ export class Bodies {
         const head = JSON.parse(lines[at] ?? "") as Head;
         if (missing.has(head.key)) this.#cache.set(head.key, contentOf(head, lines[at + 1] ?? ""));
       }
+      this.#hasNewManifests = true;
     };
     await Promise.all([...packs].map(read));
     const lost = [...missing].find((key) => !this.#cache.has(key));
@@ -103,6 +107,13 @@ export class Bodies {
   /** Frees all other content. */
   retain(keys: ReadonlySet<string>): void {
     for (const key of this.#cache.keys()) if (!keys.has(key)) this.#cache.delete(key);
+  }
+
+  /** Compresses the long manifests. Call it once they have been applied, because reading one then costs more. */
+  compress(): void {
+    if (!this.#hasNewManifests) return;
+    this.#hasNewManifests = false;
+    for (const content of this.#cache.values()) if (typeof content === "object") compressBody(content);
   }
 
   /** The packs of the state that was last read or written. */
