@@ -77,6 +77,16 @@ describe("StatusWriter", () => {
     expect(decodeState(server.objects.get(MAP)?.data.state)).toEqual(state);
   });
 
+  it("does not wait that second if no burst is to come", async () => {
+    const writer = writerOf();
+    writer.begin(term());
+
+    writer.writeSoon();
+    await clock.advance(0);
+
+    await vi.waitFor(() => expect(written().summary.desired).toBe(1), { interval: 2 });
+  });
+
   it("writes once for a burst of changes", async () => {
     const writer = writerOf();
     await writer.flush(term());

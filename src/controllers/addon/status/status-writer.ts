@@ -84,6 +84,11 @@ export class StatusWriter {
     this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);
   }
 
+  /** Schedules a write without waiting for further changes. */
+  writeSoon(): void {
+    this.#burst.changed(0);
+  }
+
   /** Writes any pending change now. Rejects if that fails. */
   async flush(term: Term): Promise<void> {
     const { names, report, state } = this.#options;
