@@ -102,6 +102,7 @@ export class LoopSteps {
     // An automatic rollback may be what makes the state writable again, so its timers run even if a write has failed.
     const [decided] = await Promise.allSettled([this.decide()]);
     if (decided.status === "rejected" && isAborted(decided.reason)) throw decided.reason;
+    if (cycle.nodesAhead.length > 0) nodes?.onLag();
     this.startTasks(term);
     await health.update(term);
     if (decided.status === "rejected") throw decided.reason;

@@ -3,7 +3,7 @@
 // Each is an annotation of the nodes ConfigMap. Earlier releases store a digest under the node's name in `data`, and go on
 // doing so while they are fenced. An entry counts only while that key exists, so that removing the key ends it.
 import * as v from "valibot";
-import { type Clock, Limiter } from "../../../async/index.ts";
+import { type Clock, Limiter, Signal } from "../../../async/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { defineResource, type KubeClient } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
@@ -61,6 +61,7 @@ export function entriesOf(own: OwnConfigMap | undefined): Entries {
 /** Reads and writes the entries of one set. It makes no request while nothing changes and this daemon does not lag. */
 export class NodeEntries {
   readonly #ports: NodeEntriesPorts;
+  readonly #lagged: Signal = new Signal();
   readonly #turns: Limiter = new Limiter(1);
   #stored: OwnConfigMap | undefined;
   #entries: Entries = new Map();
@@ -97,11 +98,17 @@ export class NodeEntries {
   async watch(onChange: () => void, signal: AbortSignal): Promise<void> {
     const { clock, node, isLagging } = this.#ports;
     while (node !== undefined && !signal.aborted) {
+      if (!isLagging()) await this.#lagged.wait(signal).catch(() => {});
       await clock.sleep(READ_MS, signal).catch(() => {});
       const before = this.#entries;
       if (isLagging()) await this.read(signal).catch(() => {});
       if (this.#entries !== before) onChange();
     }
+  }
+
+  /** Call it when this daemon lags. Otherwise {@link watch} runs no timer. */
+  onLag(): void {
+    this.#lagged.notify();
   }
 
   /** Stores this daemon's entry if it has changed. Its generation never decreases. */
