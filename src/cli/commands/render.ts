@@ -127,9 +127,10 @@ async function printPackage(
   const { formatYaml } = await import("../print/report.ts");
   const { treeOf } = await import("../../manifest/index.ts");
   const { maskFields } = await import("../../object/index.ts");
-  const { objects, hooks, problems, chart } = rendered;
+  const { objects, hooks, problems, chart, unresolved } = rendered;
   host.stdout.write([...objects, ...hooks].map((object) => formatYaml(maskFields(treeOf(object)))).join("---\n"));
   if (chart !== undefined) host.stderr.write(`keelson: rendered without a cluster: ${describeOffline(kubeVersion)}\n`);
+  if (unresolved !== undefined) host.stderr.write(`keelson: ${unresolved}\n`);
   for (const problem of problems) host.stderr.write(problemLine(problem));
   return problems.length === 0 ? EXIT.ok : EXIT.changes;
 }

@@ -17,6 +17,7 @@ import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environmen
 import { networkAdvice } from "./network-advice.ts";
 import { environmentOf, loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
 import { lacksValues, valueWarnings } from "./value-warnings.ts";
+import { unsubstitutedNames } from "./variables.ts";
 import { webhookAdvice } from "./webhook-advice.ts";
 
 /** Checks every environment of the directory, or only the environment selected in `settings`. Needs no cluster. */
@@ -33,7 +34,10 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
   for (const fields of distinct(loaded.flatMap((each) => [...networkAdvice(each), ...webhookAdvice(each, settings)])))
     io.log.warn("Add-on {addon}: {advice}", fields);
   const charts = distinct(packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }])));
-  const reports = loaded.map((each) => lintReport(withRuleProblems(each.snapshot, offlineRules(each))));
+  const reports = loaded.map((each) => {
+    const report = lintReport(withRuleProblems(each.snapshot, offlineRules(each)));
+    return { ...report, problems: [...report.problems, ...unsubstitutedNames(each)].sort(comparePlaces) };
+  });
   const environments = loaded.flatMap(({ snapshot }) => environmentOf(snapshot) ?? []);
   const rendered = loaded.flatMap(({ snapshot, packages }) =>
     packages.flatMap(({ found, chart }) =>

@@ -40,11 +40,13 @@ import {
   parseDescriptor,
   referencesOf,
   renderManifests,
+  substitutes,
   unreadFiles,
   withOverrides,
   withPackages,
   workingTreeOf,
 } from "../../source/index.ts";
+import { describeUnresolved } from "./variables.ts";
 
 const WITHOUT_CLUSTER = "spec.valuesFrom is not read without a cluster: pass example values with --overrides";
 const WITHOUT_VERSION = "Helm assumed its own Kubernetes version: pass the cluster's with --kube-version";
@@ -57,6 +59,8 @@ export interface OfflinePackage extends PackageContent {
   readonly chart?: ChartVersion | undefined;
   /** Notes about behaviour that may surprise users but is not an error. */
   readonly advice?: readonly string[];
+  /** The warning about the variables that only the cluster can provide. */
+  readonly unresolved?: string | undefined;
   /** The package's files that nothing reads, each with its warning. */
   readonly unread?: readonly (readonly [path: string, warning: string])[];
   /** The package that was rendered. */
@@ -86,7 +90,7 @@ export async function loadOffline(settings: Settings, io: OfflineIo): Promise<Of
       environments: files.environments.available.join(", "),
     });
   const loaded = await renderOffline(files, offlineOptions(settings, io), io.signal);
-  warnOfCharts([loaded], settings, io);
+  warnOfMissingCluster([loaded], settings, io);
   return loaded;
 }
 
@@ -98,7 +102,7 @@ export async function loadEachOffline(settings: Settings, io: OfflineIo): Promis
   const options = { ...offlineOptions(settings, io), renders: new Map() };
   const loaded: OfflineDirectory[] = [];
   for await (const files of eachEnvironment(settings, io)) loaded.push(await renderOffline(files, options, io.signal));
-  warnOfCharts(loaded, settings, io);
+  warnOfMissingCluster(loaded, settings, io);
   return loaded;
 }
 
@@ -137,8 +141,15 @@ function offlineOptions(settings: Settings, io: OperationIo): OfflineOptions {
   };
 }
 
-function warnOfCharts(loaded: readonly OfflineDirectory[], { kubeVersion }: Settings, { log }: OperationIo): void {
-  if (loaded.some(({ packages }) => packages.some(({ chart }) => chart !== undefined)))
+function warnOfMissingCluster(
+  loaded: readonly OfflineDirectory[],
+  { kubeVersion }: Settings,
+  { log }: OperationIo,
+): void {
+  const all = loaded.flatMap(({ packages }) => packages);
+  for (const { name, unresolved } of new Map(all.map((each) => [`${each.name} ${each.unresolved}`, each])).values())
+    if (unresolved !== undefined) log.warn("Package {package}: {advice}", { package: name, advice: unresolved });
+  if (all.some(({ chart }) => chart !== undefined))
     log.warn(`Charts were rendered without a cluster: ${describeOffline(kubeVersion)}`);
 }
 
@@ -249,14 +260,14 @@ async function renderOne(
   if (found.kind === "invalid") return { ...nothing, problems: found.problems };
   try {
     const listed = (): Rendered => ({ objects: renderManifests(found), hooks: [], warnings: [] });
-    const { objects, hooks, warnings, chart, traits } =
+    const { objects, hooks, warnings, chart, traits, unresolved } =
       found.tree === undefined ? listed() : await renderer.render(found, { kubeVersion }, signal);
     const refused = found.descriptor.spec.chart === undefined ? objects.filter(isHookOutsideSync) : [];
     if (refused.length > 0) throw new KeelsonError("Refused", describeHooksOutsideSync(refused));
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;
     const problems = warnings.map((message) => packageProblem(folder, { message }));
     const advice = [
-      ...(valuesFrom.length > 0 ? [WITHOUT_CLUSTER] : []),
+      ...(valuesFrom.length > 0 && !substitutes(found.descriptor) ? [WITHOUT_CLUSTER] : []),
       ...(traits?.usesRevision
         ? ["the chart uses .Release.Revision, which is always 1: there is no Helm release"]
         : []),
@@ -268,11 +279,13 @@ async function renderOne(
       problems,
       chart,
       advice,
+      unresolved: unresolved && describeUnresolved(unresolved),
       unread: unreadIn(found),
     };
   } catch (error) {
     if (isAborted(error)) throw error;
-    const mayLackValues = valuesFrom.length > 0 && isKeelsonError(error, "InvalidTemplate");
+    const mayLackValues =
+      valuesFrom.length > 0 && !substitutes(found.descriptor) && isKeelsonError(error, "InvalidTemplate");
     // Helm has one exit code for all errors, so only its words show that the version may be the cause.
     const mayLackVersion = kubeVersion === undefined && /kubeVersion|Kubernetes v?\d/i.test(messageOf(error));
     const hints = [...(mayLackValues ? [WITHOUT_CLUSTER] : []), ...(mayLackVersion ? [WITHOUT_VERSION] : [])];
