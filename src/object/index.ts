@@ -73,6 +73,7 @@ export {
   type ManagerMark,
   managerMarksOf,
   markRemovals,
+  trackingLabelOf,
   withoutManagerMarks,
 } from "./manager-marks.ts";
 export {

@@ -13,6 +13,7 @@ import {
   MODE_LABEL,
   type SecretMask,
   subtree,
+  trackingLabelOf,
   unionFields,
   unionOf,
 } from "../../../object/index.ts";
@@ -142,7 +143,7 @@ async function dryRunOf(
   try {
     const previewed = { desired, resource, live: asFormer(live, former) };
     const result = await previewWrite({ client, identity: IDENTITY }, previewed, signal);
-    const paths = fieldDiff(contentOf(live, result), contentOf(result, result)).map(({ path }) => path);
+    const paths = fieldDiff(contentOf(live, result, live), contentOf(result, result, live)).map(({ path }) => path);
     if (paths.length === 0) return unchanged;
     const written = result.metadata.managedFields?.filter(({ manager }) => manager === IDENTITY.manager) ?? [];
     return changing(paths, fieldsOf([...former, ...written]));
@@ -163,12 +164,15 @@ function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
 
 /**
  * Strips an object for comparison. Removes its status, Keelson's and Helm's labels and annotations, and any tracking
- * metadata that the dry run's `result` no longer has.
+ * metadata that the dry run's `result` no longer has. If Argo CD tracks `live` by its instance label, it has overwritten the
+ * chart's own value, so that label is removed too.
  */
-function contentOf({ status: _, ...object }: KubeObject, result: KubeObject): KubeObject {
+function contentOf({ status: _, ...object }: KubeObject, result: KubeObject, live: KubeObject): KubeObject {
+  const tracking = trackingLabelOf(live);
   const [labels, annotations] = (["labels", "annotations"] as const).map((field) => {
     const isMark = (key: string): boolean =>
       MARKS.includes(key) ||
+      (field === "labels" && key === tracking) ||
       MARK_PREFIXES.some((prefix) => key.startsWith(prefix)) ||
       (TRACKING.test(key) && result.metadata[field]?.[key] === undefined);
     return Object.fromEntries(Object.entries(object.metadata[field] ?? {}).filter(([key]) => !isMark(key)));
