@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { isAborted, isKeelsonError } from "../../errors/index.ts";
 import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import { type FoundPackage, releaseNameOf, type ValidPackage } from "../../source/index.ts";
+import { describeOwn } from "./applications/left-out.ts";
+import { argoInRelease, deletionsOf } from "./applications/own-objects.ts";
 import { findChart } from "./chart.ts";
 import { filesOf, ownSecret } from "./draft-files.ts";
 import { type Context, type Entry, failed, idOfRelease, inNamespace, planPackage, secretOfExisting } from "./entry.ts";
@@ -73,8 +75,11 @@ export async function prepareRelease(
         managers: [],
       };
     }
+    // A package would bring Argo CD and its Applications back. A release with nothing else is here only if it was named.
+    const argo = argoInRelease(revision.manifest, namespace);
+    const ofArgo = argo.isAll ? [] : argo.own;
     const { packages, differences, managers, next, notes, ...kept } = await packaged(
-      withPatches(read, nesting.patches),
+      withPatches(read, [...nesting.patches, ...deletionsOf(ofArgo)]),
       surroundings,
       context,
     );
@@ -85,6 +90,7 @@ export async function prepareRelease(
       ...read.values.notes,
       ...describeNextUpgrade(next),
       ...notes,
+      ...describeOwn(ofArgo),
       ...nesting.children.map(
         (each) => `a patch leaves out the HelmRelease of ${idOf(each)}, which becomes a package: keep that patch`,
       ),

@@ -6,6 +6,7 @@ import { SECRETS } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { compareText } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
+import { argoInRelease } from "./applications/own-objects.ts";
 import { FLUX_CHARTS } from "./kustomizations/own-objects.ts";
 
 /** A release's name, and the namespace that it was installed into. */
@@ -107,6 +108,7 @@ async function read(stored: ReleaseName, wanted: string | undefined, term: Term)
 
 function isWantedByDefault(listed: ListedRelease): boolean {
   if (!("release" in listed)) return true;
-  const { info, chart } = listed.release.newest;
+  const { info, chart, manifest } = listed.release.newest;
+  if (argoInRelease(manifest, listed.namespace).isAll) return false;
   return info.status !== "uninstalled" && !["keelson", ...FLUX_CHARTS].includes(chart.metadata.name);
 }

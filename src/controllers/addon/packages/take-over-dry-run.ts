@@ -11,7 +11,9 @@ import {
   LAST_APPLIED_ANNOTATION,
   type ManagedFieldsEntry,
   MODE_LABEL,
+  parseJson,
   type SecretMask,
+  stringifyJson,
   subtree,
   trackingLabelOf,
   unionFields,
@@ -43,6 +45,8 @@ const MARKS: readonly string[] = [
   APPLYSET_PART_OF_LABEL,
   LAST_APPLIED_ANNOTATION,
   "app.kubernetes.io/managed-by",
+  // The hand-over from Argo CD adds to the options that a package declares.
+  "argocd.argoproj.io/sync-options",
 ];
 /**
  * Tracking labels and annotations that Argo CD and Flux add to a chart's objects. Replacing their field manager removes
@@ -143,7 +147,7 @@ async function dryRunOf(
   try {
     const previewed = { desired, resource, live: asFormer(live, former) };
     const result = await previewWrite({ client, identity: IDENTITY }, previewed, signal);
-    const paths = fieldDiff(contentOf(live, result, live), contentOf(result, result, live)).map(({ path }) => path);
+    const paths = changedPaths(live, result);
     if (paths.length === 0) return unchanged;
     const written = result.metadata.managedFields?.filter(({ manager }) => manager === IDENTITY.manager) ?? [];
     return changing(paths, fieldsOf([...former, ...written]));
@@ -153,6 +157,26 @@ async function dryRunOf(
     const why = kind === "Secret" ? error.code : mask.text(error.message).slice(0, MAX_REJECTION);
     return { ...changing([`rejected (${why})`]), ...(error.disposition === "transient" && { failure: error }) };
   }
+}
+
+/** The fields that a dry run changes. Helm 4 can keep one more newline at the end of a text than Helm 3. */
+function changedPaths(live: KubeObject, result: KubeObject): readonly string[] {
+  const before = contentOf(live, result, live);
+  const after = contentOf(result, result, live);
+  const paths = fieldDiff(before, after).map(({ path }) => path);
+  if (paths.length === 0) return paths;
+  const beyond = fieldDiff(withoutLastNewlines(before), withoutLastNewlines(after)).map(({ path }) => path);
+  return paths.map((path) => (beyond.includes(path) ? path : `${path} (only trailing newlines)`));
+}
+
+function withoutLastNewlines(object: KubeObject): KubeObject {
+  const decoded = Object.entries(object.kind === "Secret" ? (object.data ?? {}) : {}).map(([key, text]) => [
+    key,
+    Buffer.from(String(text), "base64").toString("latin1"),
+  ]);
+  const text = stringifyJson(decoded.length === 0 ? object : { ...object, data: Object.fromEntries(decoded) });
+  // In JSON, a run of escaped newlines before a closing quote ends a text.
+  return parseJson(text.replace(/(?:\\n)+(")?|\\./g, (match, quote?: string) => quote ?? match)) as KubeObject;
 }
 
 /** The fields of these entries. A key that was applied in a Secret's `stringData` is stored in `data`. */
