@@ -1,4 +1,4 @@
-// The steps of docs/guides/from-helm-or-flux.md for an Application, which a waiting package prints too.
+// The steps of docs/reference/take-over.md for an Application, which a waiting package prints too.
 
 import { expect, it } from "vitest";
 import { type ApiObject, eventually } from "../control-plane/index.ts";

@@ -1,4 +1,4 @@
-// The steps of docs/guides/from-helm-or-flux.md for hand-written packages, and what happens if a user forgets one.
+// The steps of docs/reference/take-over.md for hand-written packages, and what happens if a user forgets one.
 
 import { expect, it } from "vitest";
 import { type ApiObject, eventually } from "../control-plane/index.ts";
