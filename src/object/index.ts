@@ -83,7 +83,7 @@ export {
   mistypedMarks,
   protectionKeys,
 } from "./marks.ts";
-export { isCredentialName, isHostSetting, onlyEndsLikeCredential } from "./mask-names.ts";
+export { isCredentialName, onlyEndsLikeCredential } from "./mask-names.ts";
 export {
   isSecret,
   /** @internal For tests. */
