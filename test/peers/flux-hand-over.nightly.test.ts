@@ -235,4 +235,33 @@ describeWithFlux("leaving Flux", (peers) => {
     expect(await fingerprints(plane, ["release"])).toEqual(returned);
     expect(await addon.keelson("plan")).not.toContain("uninstall");
   });
+
+  it("leaves a k3s HelmChart annotated as the warning says, although Flux applies it and then drops it", async () => {
+    const { flux } = peers();
+    const group = "helm.cattle.io";
+    const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+    await flux.apply({
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: { name: `helmcharts.${group}` },
+      spec: {
+        group,
+        scope: "Namespaced",
+        names: { kind: "HelmChart", plural: "helmcharts" },
+        versions: [{ name: "v1", served: true, storage: true, schema }],
+      },
+    });
+    const helmChart = { apiVersion: `${group}/v1`, kind: "HelmChart", metadata: { name: "k3s", namespace: "k3s" } };
+    const addon = await install("k3s", { ...helmChart, spec: { version: "1" } });
+    addon.terminal.write(packageOf("k3s", { chart: "chart" }, inFolder("chart", chart("web"))));
+    await addon.apply();
+
+    await addon.terminal.run(/kubectl annotate .*reconcile=disabled/.exec(await addon.keelson("plan"))?.[0] ?? "false");
+    await flux.push({ "root/k3s.yaml": { ...helmChart, spec: { version: "2" } } });
+    await flux.push({ "root/k3s.yaml": null });
+
+    const left = await flux.get(`helmcharts.${group}`, "k3s", "k3s");
+    expect(left?.metadata.annotations).toHaveProperty([`helmcharts.${group}/unmanaged`]);
+    expect(await addon.keelson("plan")).not.toContain("uninstall");
+  });
 });
