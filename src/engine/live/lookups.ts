@@ -69,6 +69,16 @@ export class Lookups {
     return false;
   }
 
+  /**
+   * Whether a working watch has reported the whole object, and it was compared with this manifest. A read could add nothing.
+   * Such an object counts as unknown only while the watches of other kinds are still listing.
+   */
+  #isListed(row: ObjectRow): boolean {
+    const { source, live, desired } = row;
+    if (source === "" || live?.readiness === undefined || this.#isUnwatched(row)) return false;
+    return live.comparedWith === desired?.digest;
+  }
+
   #isUnwatched({ desired }: ObjectRow): boolean {
     if (desired?.resource === undefined) return false;
     const { group, kind } = desired.resource;
@@ -83,7 +93,7 @@ export class Lookups {
    */
   async #lookUp(rows: readonly ObjectRow[], signal: AbortSignal): Promise<void> {
     if (rows.length === 0) return;
-    const answered: string[] = [];
+    const answered = rows.filter((row) => this.#isListed(row)).map(({ key }) => key);
     let isDue = false;
     const count = (): void => {
       isDue = true;
@@ -91,7 +101,7 @@ export class Lookups {
       this.#objects.know(answered.splice(0));
     };
     const cancel = this.#cluster.clock.after(PATIENCE_MS, count);
-    const isNew = ({ key }: ObjectRow): boolean => !this.#running.has(key);
+    const isNew = (row: ObjectRow): boolean => !this.#running.has(row.key) && !this.#isListed(row);
     for (const group of groupsOf(rows.filter(isNew).flatMap(({ desired }) => desired ?? []))) {
       const work = { watches: this.#watches, objects: this.#objects, unknown: group, signal };
       const running = lookUpGroup(this.#cluster, work).then(() => {
