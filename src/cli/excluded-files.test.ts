@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { CONFIG_MAPS } from "../controllers/addon/index.ts";
 import { labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
-import { configMaps } from "../operations/offline/config-maps.ts";
+import { configMaps } from "../operations/index.ts";
 import { cluster } from "./addons.case.ts";
 
 const WORKFLOW = "name: check\non: [push]\njobs: {}\n";

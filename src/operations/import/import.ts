@@ -6,18 +6,35 @@ import { type OperationIo, withClient } from "../../setup/index.ts";
 import { releaseNameOf, requireLocalPath } from "../../source/index.ts";
 import { install } from "../add/files.ts";
 import { loadVariants } from "../offline/environment-files.ts";
-import { argoRemains } from "./applications/remains.ts";
+import { type ArgoRemains, argoRemains } from "./applications/remains.ts";
 import { valueAt } from "./declaration.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
-import { fluxRemains } from "./kustomizations/remains.ts";
+import { type FluxRemains, fluxRemains } from "./kustomizations/remains.ts";
 import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
 import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./release-entry.ts";
 import { idOf } from "./releases.ts";
-import { type Imported, type ImportedUnit, type ImportReport, moves } from "./report.ts";
+import { type Imported, type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
 import { type ImportOptions, type Selected, select } from "./selection.ts";
 import { keyOf, type Moves, type UnitInputs } from "./unit.ts";
 import { packagesOfUnit, prepareUnit } from "./unit-entry.ts";
+
+/** The result of `keelson import`. */
+export interface ImportReport {
+  readonly clusterName: string;
+  readonly path: string;
+  readonly releases: readonly ImportedRelease[];
+  /** Flux's Kustomizations and Argo CD's Applications, parents first. */
+  readonly units?: readonly ImportedUnit[];
+  /** The folder in which the files of `units` were looked for. */
+  readonly clone?: string;
+  /** The directory has environments or overrides, which the comparison with the cluster has not applied. */
+  readonly hasOverrides: boolean;
+  readonly flux?: FluxRemains;
+  readonly argo?: ArgoRemains;
+  /** About the objects of Flux and Argo CD that stay, such as those that depend on what moves. */
+  readonly warnings?: readonly string[];
+}
 
 /**
  * Runs `keelson import`: writes packages for the selected Helm releases, Kustomizations and Applications. Sends only reads

@@ -1,8 +1,6 @@
-// The result of `keelson import`, which is also its JSON output.
+// What `keelson import` reports of each release, Kustomization and Application, also as JSON.
 
-import type { ArgoRemains } from "./applications/remains.ts";
 import type { ClusterObjects, Controller } from "./declaration.ts";
-import type { FluxRemains } from "./kustomizations/remains.ts";
 import type { OrderedPackage } from "./order.ts";
 import type { Moves, Unit } from "./unit.ts";
 
@@ -48,25 +46,9 @@ export interface ImportedUnit extends Imported {
   readonly isElsewhere?: boolean;
 }
 
-/** The result of `keelson import`. */
-export interface ImportReport {
-  readonly clusterName: string;
-  readonly path: string;
-  readonly releases: readonly ImportedRelease[];
-  /** Flux's Kustomizations and Argo CD's Applications, parents first. */
-  readonly units?: readonly ImportedUnit[];
-  /** The folder in which the files of `units` were looked for. */
-  readonly clone?: string;
-  /** The directory has environments or overrides, which the comparison with the cluster has not applied. */
-  readonly hasOverrides: boolean;
-  readonly flux?: FluxRemains;
-  readonly argo?: ArgoRemains;
-  /** About the objects of Flux and Argo CD that stay, such as those that depend on what moves. */
-  readonly warnings?: readonly string[];
-}
-
 /** What an import has found, for the steps that remove the old manager. */
-export interface Outcome extends Pick<ImportReport, "releases"> {
+export interface Outcome {
+  readonly releases: readonly ImportedRelease[];
   readonly units: readonly ImportedUnit[];
   /** The packages of `releases` and `units`. */
   readonly packages: readonly OrderedPackage[];

@@ -42,7 +42,7 @@ it.each([
   expect([...scanDirectory(nodeFileSystem, root).files.keys()]).toEqual(["b.yaml"]);
 });
 
-it("leaves the overrides of an environment in force", () => {
+it("excludes no override of an environment", () => {
   const root = folderOf({ "a.yaml": "", "_environments/prod/a.yaml": "", ".keelsonignore": "*" });
 
   const { files } = scanDirectory(nodeFileSystem, root, { environments: "all" });
