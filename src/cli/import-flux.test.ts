@@ -124,6 +124,19 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     ]);
   });
 
+  it("removes the unknown fields that Flux drops, but no field that the cluster only lacks", async () => {
+    const site = await fluxSite({ "a/a.yaml": deployment("a"), "b/b.yaml": deployment("b") });
+    await site.reconcile([kustomization("a"), kustomization("b")]);
+    const withField = (name: string, field: string): string =>
+      JSON.stringify(deployment(name)).replace('"image":', `"${field}":"x","image":`);
+    site.write({ "a/a.yaml": withField("a", "workdir"), "b/b.yaml": withField("b", "workingDir") });
+
+    const { results, warnings } = await imported(site);
+
+    expect(results).toEqual({ a: "takes-over", b: expect.stringMatching(/^differs: .*workingDir/) });
+    expect(warnings).toContain("unknown field spec.template.spec.containers[0].workdir of Deployment a");
+  });
+
   it("gives Flux's marks their counterparts, and an object of two Kustomizations to one", async () => {
     const site = await fluxSite({
       "a/all.yaml": [

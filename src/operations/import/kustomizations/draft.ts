@@ -7,10 +7,8 @@ import {
   equalJson,
   type JsonObject,
   type KubeObject,
-  type ObjectRef,
   PRUNE_ANNOTATION,
   PRUNE_CONFIRM,
-  parseApiVersion,
   parseJson,
 } from "../../../object/index.ts";
 import { isEncrypted } from "../../add/clear-secrets.ts";
@@ -19,19 +17,12 @@ import { textAt, valueAt } from "../declaration.ts";
 import { idOf } from "../releases.ts";
 import type { Draft, Drafted, DraftTools } from "../unit.ts";
 import { type Build, type Builds, buildsOf } from "./build.ts";
-import {
-  isSkipped,
-  leavingOut,
-  managerPatches,
-  markPatches,
-  metadataTransformers,
-  stoppedPatch,
-  targetOfRef,
-} from "./counterparts.ts";
+import { isSkipped, leavingOut, managerPatches, markPatches, metadataTransformers } from "./counterparts.ts";
 import { type DeclaredCopies, readByOthers, waysToDeclare } from "./declared-copies.ts";
 import { editsOf } from "./edits.ts";
 import { readKeys } from "./keys.ts";
 import { type Finish, layersOf } from "./layers.ts";
+import { isObject, liveObjectsOf, livePatches, sharedPatches } from "./live-objects.ts";
 import { notesOn } from "./notes.ts";
 import { installationTargets, isInstallation } from "./own-objects.ts";
 import { type SourcePath, sourcePathOf, targetOf } from "./source.ts";
@@ -73,26 +64,21 @@ export async function draftKustomization(unit: Surveyed, survey: Survey, tools: 
   const kept = objects.filter((each) => !isInstallation(each) && !isSkipped(each) && !isShared(each));
   if (kept.length === 0 && !isKeelsonError(rendered)) return nothing;
 
-  const stopped = [...live].flatMap(([ref, each]) =>
-    isSkipped(each) && kept.some((one) => isObject(one, ref)) ? ref : [],
-  );
+  const named = [
+    ...sharedPatches(unit),
+    ...(await livePatches(isKeelsonError(rendered) ? [] : kept, live, { ...tools, ...survey })),
+  ];
   const copies = await declareCopies(unit, survey, { objects, attempt: (each) => trial(candidate, each) });
   const finish = {
     patches: [...managerPatches(unit), ...installationTargets(objects).map(leavingOut), ...markPatches(objects)],
     transformers: metadataTransformers(object, Object.keys(candidate.variables).length > 0),
-    named: [...unit.shared.map(({ ref }) => leavingOut(targetOfRef(ref))), ...stopped.map(stoppedPatch)],
+    named: named.map(({ patch }) => patch),
     ...copies,
   };
   const notes = [
     ...[located, candidate, variables, await readKeys(object, survey), copies].flatMap((each) => each.notes),
     ...notesOn(object, sourceObject),
-    ...unit.shared.map(
-      ({ ref, owner }) => `${ref.kind} ${ref.name} is left out, because the Kustomization ${owner} declares it too`,
-    ),
-    ...stopped.map(
-      ({ kind, name }) =>
-        `Flux was stopped on ${kind} ${name}, so its mode is EnsureExists: remove that patch to reconcile it`,
-    ),
+    ...named.map(({ note }) => note),
   ];
   return { packages: [draftOf(unit, candidate, finish)], notes };
 }
@@ -183,23 +169,6 @@ function sorted(objects: readonly KubeObject[]): JsonObject {
 function mayBeOf(kustomization: KubeObject, rendered: readonly KubeObject[]): boolean {
   const refs = inventoryOf(kustomization);
   return rendered.length === 0 || rendered.some((each) => refs.some((ref) => isObject(each, ref)));
-}
-
-/** A manifest of a cluster-scoped kind may have a namespace. */
-function isObject({ apiVersion, kind, metadata }: KubeObject, ref: ObjectRef): boolean {
-  const isInNamespace = ref.namespace === "" || ref.namespace === metadata.namespace;
-  return (
-    kind === ref.kind && metadata.name === ref.name && isInNamespace && parseApiVersion(apiVersion).group === ref.group
-  );
-}
-
-async function liveObjectsOf({ kept }: Surveyed, { cluster }: Survey): Promise<ReadonlyMap<ObjectRef, KubeObject>> {
-  const all = new Map<ObjectRef, KubeObject>();
-  for (const ref of kept) {
-    const live = await cluster.get(ref, ref);
-    if (live !== undefined) all.set(ref, live);
-  }
-  return all;
 }
 
 async function declareCopies(

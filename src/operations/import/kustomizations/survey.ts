@@ -6,6 +6,7 @@ import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts"
 import { idOf, type ReleaseName } from "../releases.ts";
 import type { Manager } from "../unit.ts";
 import { fluxChartOf, isFluxKind, isInstallation, mayBeInstallation } from "./own-objects.ts";
+import { UnknownFields } from "./unknown-fields.ts";
 
 /** One Kustomization, with what is known about its objects. */
 export interface Surveyed extends ReleaseName {
@@ -22,11 +23,13 @@ export interface Survey {
   readonly cluster: ClusterObjects;
   readonly all: readonly Surveyed[];
   readonly helmReleases: readonly KubeObject[];
+  readonly unknownFields: UnknownFields;
 }
 
 export async function survey(cluster: ClusterObjects): Promise<Survey> {
   const objects = await cluster.list(MANAGER_KINDS.Kustomization);
-  if (objects.length === 0) return { cluster, all: [], helmReleases: [] };
+  const unknownFields = new UnknownFields();
+  if (objects.length === 0) return { cluster, all: [], helmReleases: [], unknownFields };
   const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
   const managers = [...objects, ...helmReleases, ...(await cluster.list(MANAGER_KINDS.HelmChart))];
   const inventories = new Map(objects.map((each) => [each, inventoryOf(each)]));
@@ -44,7 +47,7 @@ export async function survey(cluster: ClusterObjects): Promise<Survey> {
     const children = childrenOf(object, refs, managers);
     all.push({ ...nameOf(object), object, children, kept, shared });
   }
-  return { cluster, all, helmReleases };
+  return { cluster, all, helmReleases, unknownFields };
 }
 
 export function nameOf({ metadata: { namespace = "", name = "" } }: KubeObject): ReleaseName {
