@@ -94,7 +94,8 @@ function childrenOf(parent: KubeObject, refs: readonly ObjectRef[], managers: re
 /** Reads the objects only if a name suggests that they are Flux's. */
 async function installationAmong(refs: readonly ObjectRef[], cluster: ClusterObjects): Promise<ReadonlySet<ObjectRef>> {
   const found = new Set<ObjectRef>();
-  const isSign = ({ name }: ObjectRef): boolean => /\bfluxcd\.|(?:source|kustomize)-controller$|^flux-/.test(name);
+  const isSign = ({ namespace, name }: ObjectRef): boolean =>
+    /\bflux|(?:source|kustomize)-controller$/.test(`${namespace}/${name}`);
   for (const ref of refs.some(isSign) ? refs.filter(mayBeInstallation) : []) {
     const live = await cluster.get(ref, ref);
     if (live !== undefined && isInstallation(live)) found.add(ref);
