@@ -6,8 +6,6 @@ import { SECRETS } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { compareText } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import { argoInRelease } from "./applications/own-objects.ts";
-import { FLUX_CHARTS } from "./kustomizations/own-objects.ts";
 
 /** A release's name, and the namespace that it was installed into. */
 export interface ReleaseName {
@@ -27,7 +25,7 @@ export interface Selection {
 }
 
 /**
- * Reads the selected releases, sorted by name. Uninstalled releases and Keelson's own are listed only if they are named.
+ * Reads the selected releases, sorted by name.
  *
  * @throws KeelsonError `NotFound` if a name matches no release
  */
@@ -49,7 +47,7 @@ export async function selectReleases(selection: Selection, term: Term): Promise<
   const candidates = [...all.values()]
     .filter((each) => each.namespace === (namespace ?? each.namespace))
     .sort((a, b) => compareText(a.name, b.name) || compareText(a.namespace, b.namespace));
-  if (names.length === 0) return candidates.filter(isWantedByDefault);
+  if (names.length === 0) return candidates;
   const unknown = names.find((text) => !isOptional(text) && !candidates.some((each) => matches(each, text)));
   if (unknown !== undefined) {
     const message = `there is no Helm release ${unknown}${namespace ? ` in ${namespace}` : ""}: see helm list -A; nothing was written`;
@@ -104,11 +102,4 @@ async function read(stored: ReleaseName, wanted: string | undefined, term: Term)
     if (!isKeelsonError(error, "Unreadable", "Forbidden")) throw error;
     return { ...stored, problem: error.message };
   }
-}
-
-function isWantedByDefault(listed: ListedRelease): boolean {
-  if (!("release" in listed)) return true;
-  const { info, chart, manifest } = listed.release.newest;
-  if (argoInRelease(manifest, listed.namespace).isAll) return false;
-  return info.status !== "uninstalled" && !["keelson", ...FLUX_CHARTS].includes(chart.metadata.name);
 }

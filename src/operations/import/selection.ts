@@ -8,10 +8,12 @@ import type { Term } from "../../runtime/index.ts";
 import { type OperationIo, renderSettings } from "../../setup/index.ts";
 import type { FoundPackage } from "../../source/index.ts";
 import { ChartOrigins } from "../add/chart-origin.ts";
+import { argoInRelease } from "./applications/own-objects.ts";
 import { readApplications } from "./applications/units.ts";
 import { Clone } from "./clone.ts";
 import { ClusterObjects, textAt } from "./declaration.ts";
 import { type Context, idOfRelease } from "./entry.ts";
+import { FLUX_CHARTS } from "./kustomizations/own-objects.ts";
 import { readKustomizations } from "./kustomizations/units.ts";
 import { PackageNames } from "./names.ts";
 import { reachable } from "./order.ts";
@@ -66,7 +68,8 @@ export async function select(
   ]);
   const unitsNamed = (text: string): readonly Unit[] =>
     allUnits.filter((each) => matches(each, text) || matches(each, text.replace(`${each.kind.toLowerCase()}/`, "")));
-  const named = await selectReleases({ names, namespace, isOptional: (text) => unitsNamed(text).length > 0 }, given);
+  const listed = await selectReleases({ names, namespace, isOptional: (text) => unitsNamed(text).length > 0 }, given);
+  const named = names.length === 0 ? listed.filter(isWantedByDefault) : listed;
   const tops = names.flatMap((text) => (named.some((each) => matches(each, text)) ? [] : unitsNamed(text)));
   const byKey = new Map(allUnits.map((each) => [keyOf(each), each]));
   const below = reachable<Manager>(tops, (each) => byKey.get(keyOf(each))?.children ?? []);
@@ -91,6 +94,14 @@ export async function select(
   const packageNames = new PackageNames(settings.addonPath, existing);
   const context = { ...given, cluster, helm, clone, search, idOfManager, names: packageNames };
   return { context, releases, units, allUnits, warnings };
+}
+
+/** An uninstalled release has no objects, and the package of a manager would bring it back. */
+function isWantedByDefault(listed: ListedRelease): boolean {
+  if (!("release" in listed)) return true;
+  const { info, chart, manifest } = listed.release.newest;
+  if (argoInRelease(manifest, listed.namespace).isAll) return false;
+  return info.status !== "uninstalled" && !["keelson", ...FLUX_CHARTS].includes(chart.metadata.name);
 }
 
 /** The release of each HelmRelease and HelmChart that installs into this cluster, by its key. */
