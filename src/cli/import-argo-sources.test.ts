@@ -187,6 +187,22 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
     expect((await site.imported()).of("app")).toMatchObject({ ...TAKES_OVER, existed: true });
   });
 
+  it("keeps a value of the same repository that only may be secret, if lint needs it", async () => {
+    const site = await argoSite({
+      ...chartIn("chart"),
+      "chart/templates/check.yaml": '{{ $_ := required "a type" .Values.credentials.driver }}',
+      "chart/values.yaml": "credentials: {driver: volume}\ndata: {password: canary}",
+    });
+    await site.application("app", { path: "chart" }, { runs: [configMap("app", { password: "canary" })] });
+
+    expect((await site.imported()).of("app")).toMatchObject({
+      ...TAKES_OVER,
+      secretValues: { paths: ["data.password"] },
+    });
+    expect(site.written()).not.toContain("canary");
+    expect(await site.run("lint DIR")).toMatchObject({ code: 0 });
+  });
+
   it("downloads the version that runs, and gives each source a package", async () => {
     const archives = directoryWith({});
     for (const version of ["1.0.0", "1.1.0"])

@@ -59,7 +59,7 @@ function deletionSteps({ members }: Remains): readonly Step[] {
     const own = members.filter(({ declaredBy }) => declaredBy === parent);
     const place = parent.startsWith("the ApplicationSet") ? "generators" : "source";
     return [
-      `Remove ${own.map(({ name }) => name).join(", ")} from the ${place} of ${parent}, which stays, and let it prune them. Keep their own files. Then clear their finalizers, and check that they are gone. Until then, their packages wait:`,
+      `Remove ${own.map(({ name }) => name).join(", ")} from the ${place} of ${parent}, which stays, and let it prune them. Keep their own files: exclude a folder instead of deleting it. Then clear their finalizers, and check that they are gone. Until then, their packages wait:`,
       [
         ...onMembers(
           "patch",

@@ -4,21 +4,19 @@ import { join } from "node:path";
 import { KeelsonError } from "../../../errors/index.ts";
 import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
 import { readChartArchive, wholeNumbersIn } from "../../../render/index.ts";
-import { mergeValues } from "../../../source/index.ts";
 import { type AddedFile, chartArchive } from "../../add/chart.ts";
 import { ChartOrigins, ORIGIN_ANNOTATION } from "../../add/chart-origin.ts";
-import { isEncrypted } from "../../add/clear-secrets.ts";
 import { placeChart } from "../../add/place.ts";
 import { isExact } from "../../add/place-chart.ts";
 import { downloading } from "../../add/placement.ts";
-import { secretTest } from "../credentials.ts";
 import { listAt, mappingAt, textAt } from "../declaration.ts";
 import type { Draft } from "../unit.ts";
 import { parseValues } from "../values-text.ts";
 import type { Source } from "./application.ts";
-import { filtered, type Layer, type Parameter, valuesOf, withoutSecrets } from "./chart-values.ts";
+import { type Layer, type Parameter, valuesOf } from "./chart-values.ts";
+import { splitSecrets } from "./secret-values.ts";
 import { type Building, type Built, expanded, type Folder } from "./source.ts";
-import { filesOf, filesOfArchive, type NamedFile, type Start, ValueFiles } from "./value-files.ts";
+import { filesOf, filesOfArchive, type Start, ValueFiles } from "./value-files.ts";
 
 /** A chart in the package. */
 interface Chart {
@@ -61,28 +59,12 @@ export async function buildChart(building: Building, folder: Folder | undefined)
       secretValues,
     };
   };
-  const inChart = valuesFilesIn(chart, named);
-  const split = (manifests: readonly string[]): Draft => {
-    const defaults = inChart.filter(({ path }) => path === `${chart.path}/values.yaml`);
-    const values = [...defaults, ...layers].map((each) => each.values).reduce(mergeValues, {});
-    const isSecret = secretTest({ manifests, values, known: [] });
-    const open = [...inChart, ...layers].map((each) => withoutSecrets(each, isSecret));
-    return draftOf(open, filtered(values, isSecret));
-  };
+  const isPublished = folder?.placing.copies !== true && !reader.hasForeign;
+  const files = { chart, named, layers, isPublished };
+  const split: Built["withoutSecrets"] = (manifests) => splitSecrets(files, { manifests, draftOf }, building.tools);
   const copied =
     layers.length > 1 ? ["its values files are copied to values/: edits of the originals no longer count"] : [];
   return { draft: draftOf(layers, {}), withoutSecrets: split, notes: [...chart.notes, ...reader.notes, ...copied] };
-}
-
-/** The values files in a chart from Git are the user's too. The defaults of an umbrella chart configure its dependencies. */
-function valuesFilesIn(chart: Chart, named: readonly NamedFile[]): readonly Layer[] {
-  return chart.files.flatMap((file) => {
-    const inner = file.path.slice(chart.path.length + 1);
-    const isValues =
-      /^(?!templates\/|charts\/|crds\/).*(?:values|secrets).*\.ya?ml$/.test(inner) ||
-      named.some(({ bytes }) => bytes.equals(file.bytes));
-    return isValues && !isEncrypted(file.bytes) ? { ...file, values: parseValues(file.bytes) ?? {} } : [];
-  });
 }
 
 async function copy({ root, path, placing }: Folder): Promise<Chart> {

@@ -97,7 +97,8 @@ async function partOf(building: Building, later: readonly Placed[]): Promise<Par
   const leftOut = [...describeOwn(own), ...describeHooks(outside)];
   if (kept.length === 0) return { draft: undefined, objects: [], notes: leftOut };
 
-  const draft = built.withoutSecrets?.([...objects, ...hooks].map(({ body }) => body)) ?? built.draft;
+  const manifests = [...objects, ...hooks].map(({ body }) => body);
+  const { draft, notes } = (await built.withoutSecrets?.(manifests)) ?? { draft: built.draft, notes: [] };
   const namespace = draft.spec.chart === undefined ? namespaceFor(kept, application) : draft.namespace;
   // A patch sees the package's namespace in each object that has none.
   const asWritten = (each: Placed): Labelled => ({
@@ -114,7 +115,7 @@ async function partOf(building: Building, later: readonly Placed[]): Promise<Par
   return {
     draft: { ...draft, namespace, annotations, spec: { ...draft.spec, patches } },
     objects: kept,
-    notes: [...built.notes, ...leftOut],
+    notes: [...built.notes, ...notes, ...leftOut],
   };
 }
 

@@ -78,6 +78,7 @@ function waveOf({ object }: Member): number {
 function creates(parent: Member, child: Member): boolean {
   if (parent.kind === "ApplicationSet")
     return (
+      child.kind === "Application" &&
       parent.namespace === child.namespace &&
       (child.object.metadata.ownerReferences ?? []).some(
         ({ kind, name }) => kind === APPLICATION_SET.kind && name === parent.name,

@@ -30,7 +30,10 @@ export function namespaceDraft(application: Application, { applications }: Famil
   const { destination: name } = application;
   const metadataOf = (each: Application): JsonObject =>
     hasOption(each, /^CreateNamespace=true$/) ? mappingAt(each.object, "spec.syncPolicy.managedNamespaceMetadata") : {};
-  const target = (each: Application): string => JSON.stringify(valueAt(each.object, "spec.destination"));
+  const target = (each: Application): string => {
+    const cluster = textAt(each.object, "spec.destination.name") || textAt(each.object, "spec.destination.server");
+    return `${cluster.replace(/^https:\/\/kubernetes\.default\b.*/, "in-cluster")} ${each.destination}`;
+  };
   const first = applications.find((each) => target(each) === target(application) && !isEmpty(metadataOf(each)));
   const isDeclared = applications.some(({ resources }) =>
     resources.some((each) => each.kind === "Namespace" && each.name === name && !each.isRemoved),

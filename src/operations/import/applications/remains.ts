@@ -103,7 +103,7 @@ function membersOf(family: Family, { moves }: Outcome): readonly ArgoMember[] {
   const declarerOf = (member: Member): string | undefined => {
     const { labels, deletionTimestamp } = member.object.metadata;
     if (deletionTimestamp !== undefined) return undefined;
-    // Only a set generates, and only an Application declares a set. So this recursion ends.
+    // Only an Application declares a set, so this recursion ends.
     const parent = family.parentsOf(member).find((each) => !goes(each));
     const ofFlux = managerMarksOf(member.object)?.find(({ kind }) => kind !== "Application");
     const other = parent ?? ofFlux;

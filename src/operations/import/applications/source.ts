@@ -28,7 +28,7 @@ export interface Built {
   readonly draft: Draft | undefined;
   readonly notes: readonly string[];
   /** A chart's values that may be secret are still in the draft's files. This takes them out, given its rendered manifests. */
-  readonly withoutSecrets?: (manifests: readonly string[]) => Draft;
+  readonly withoutSecrets?: (manifests: readonly string[]) => Promise<Pick<Built, "notes"> & { readonly draft: Draft }>;
 }
 
 /** A folder of the clone. */

@@ -16,6 +16,7 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
     const own = ownAmong(objects, application.home);
     const inventory = objects.filter((each) => !own.includes(each));
     const children = family.childrenOf(application).map(managerOf);
+    // The first that stays is named as the reason, and a parent stays only because of a child.
     const others = family.applications.filter((each) => each !== application);
     const draft = async (tools: DraftTools): Promise<Drafted> => {
       await requireThisCluster(application, cluster);
@@ -27,7 +28,9 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
       ...{ ...managerOf(application), children, inventory, draft },
       covers: children,
       needs: family.needsOf(application).map(managerOf),
-      runs: objects.some(isController) ? others.map(managerOf) : [],
+      runs: objects.some(isController)
+        ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a)).map(managerOf)
+        : [],
       inputs: () => Promise.resolve({ copies: [], sops: {} }),
     });
   }

@@ -38,6 +38,8 @@ export interface NamedFile {
 export class ValueFiles {
   /** About the clone and the downloads. */
   readonly notes: Set<string> = new Set();
+  /** A file was read that is not in the repository of the add-on directory. */
+  hasForeign = false;
   readonly #building: Building;
   readonly #chart: Start;
 
@@ -75,12 +77,14 @@ export class ValueFiles {
     const text = expanded(ref === undefined ? written.replace(ENCRYPTED, "") : `/${rest.join("/")}`, this.#building);
     if (/^https?:\/\//.test(text) && URL.canParse(text)) {
       const shown = withoutCredentials(text);
+      this.hasForeign = true;
       this.notes.add(`${shown} is downloaded into the package, and will not be read again`);
       return [{ shown, bytes: await downloading("", shown, () => downloadFile(text, tools)) }];
     }
     let { files, folder } = this.#chart;
     if (ref !== undefined) {
-      const { root, notes } = await folderOf(ref, ".", tools);
+      const { root, notes, placing } = await folderOf(ref, ".", tools);
+      this.hasForeign ||= placing.copies;
       for (const note of notes) this.notes.add(note);
       files = filesOf(root);
     }
