@@ -137,6 +137,17 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     expect(warnings).toContain("unknown field spec.template.spec.containers[0].workdir of Deployment a");
   });
 
+  it("tells two objects apart that differ only in their API group", async () => {
+    const site = await fluxSite({ "a/a.yaml": [map("a"), { ...map("a", { v: "2" }), apiVersion: "example.test/v1" }] });
+    const { spec, ...crd } = crdOf("HelmChart", { name: "configmaps.example.test" });
+    const names = { kind: "ConfigMap", plural: "configmaps" };
+    await site.put({ ...crd, spec: { ...Object(spec), group: "example.test", names } });
+    await site.reconcile([kustomization("a")]);
+
+    expect((await imported(site)).results).toEqual({ a: "takes-over" });
+    expect((await site.handOver()).code).toBe(0);
+  });
+
   it("gives Flux's marks their counterparts, and an object of two Kustomizations to one", async () => {
     const site = await fluxSite({
       "a/all.yaml": [
@@ -291,7 +302,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     ]);
     expect(out).not.toMatch(/remove .* from Git, or|Flux stays|without a manager/);
     site.write({ "root/all.yaml": [...installation, objectOf("Namespace", "shop"), helmRelease("later")] });
-    const shown = (await site.run("render DIR")).out;
+    const shown = await site.exec("kustomize", "build", "addons/root");
     expect(shown).toContain("name: shop");
     expect(shown).not.toMatch(/fluxcd|source-controller/);
   });

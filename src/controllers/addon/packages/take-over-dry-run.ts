@@ -6,6 +6,7 @@ import { type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
 import {
   type FieldSet,
   fieldDiff,
+  groupVersionKindOf,
   KEELSON_PREFIX,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
@@ -82,10 +83,12 @@ export function dryRun(
   writers: readonly string[],
   context: DryRunContext,
 ): Promise<readonly DryRun[]> {
-  const applied = new Map(context.overridden(objects).map((each) => [identityOf(each), each]));
+  // Kinds of two API groups may have one name, as Talos's ServiceAccount and that of Kubernetes do.
+  const keyOf = (object: ManifestObject): string => `${groupVersionKindOf(object).group} ${identityOf(object)}`;
+  const applied = new Map(context.overridden(objects).map((each) => [keyOf(each), each]));
   const mask = secretMaskOf([...objects, ...applied.values()]);
   return mapInParallel(objects, async (object) => {
-    const options = { manifest: applied.get(identityOf(object)), writers, mask };
+    const options = { manifest: applied.get(keyOf(object)), writers, mask };
     const first = await dryRunOf(await locate(object, context), options, context);
     if (first.changes.length === 0 || first.live === undefined) return first;
     // Repeat the dry run if the object has changed: a controller may have written it between the read and the dry run.

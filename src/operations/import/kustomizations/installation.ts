@@ -33,9 +33,7 @@ export async function readInstallation(cluster: ClusterObjects): Promise<Install
     ({ metadata }) => metadata.labels?.["app.kubernetes.io/name"] === "flux-operator",
   );
   const instances = await cluster.list(FLUX_INSTANCE);
-  const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter(
-    (each) => fluxChartOf(each) && !textAt(each, "spec.kubeConfig.secretRef.name"),
-  );
+  const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => fluxChartOf(each));
   const roots = (await cluster.list(MANAGER_KINDS.Kustomization)).filter(({ metadata }) =>
     metadata.labels?.["helm.sh/chart"]?.startsWith("flux2-sync-"),
   );

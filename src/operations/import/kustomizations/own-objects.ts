@@ -1,7 +1,7 @@
 // Recognises Flux's own objects and installation. No package has them, because it would bring Flux back.
 
 import { type GroupKind, type JsonObject, type KubeObject, parseApiVersion } from "../../../object/index.ts";
-import { listAt, textAt } from "../declaration.ts";
+import { listAt, textAt, valueAt } from "../declaration.ts";
 import type { ReleaseName } from "../releases.ts";
 
 /** The API groups of Flux and its operator, in the syntax of a patch target. */
@@ -52,13 +52,13 @@ export function installationTargets(objects: readonly KubeObject[]): readonly Js
   );
 }
 
-/** The chart of a HelmRelease that installs Flux or its operator; undefined for any other. */
+/** The chart of a HelmRelease that installs Flux or its operator in this cluster; undefined for any other. */
 export function fluxChartOf(helmRelease: KubeObject): string | undefined {
   const chart =
     textAt(listAt(helmRelease, "status.history")[0], "chartName") ||
     textAt(helmRelease, "spec.chart.spec.chart") ||
     textAt(helmRelease, "spec.chartRef.name");
-  return FLUX_CHARTS.find((each) => each === chart);
+  return valueAt(helmRelease, "spec.kubeConfig") ? undefined : FLUX_CHARTS.find((each) => each === chart);
 }
 
 /** The Helm release that has installed an object, according to its annotations. They outlast the release. */

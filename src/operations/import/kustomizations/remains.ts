@@ -2,7 +2,7 @@
 
 import { MANAGER_KINDS } from "../../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
-import { type KubeObject, parseApiVersion } from "../../../object/index.ts";
+import { type KubeObject, managerMarksOf, parseApiVersion } from "../../../object/index.ts";
 import { idOf, type ReleaseName } from "../releases.ts";
 import { moves, type Outcome } from "../report.ts";
 import { keyOf, type Manager } from "../unit.ts";
@@ -70,7 +70,8 @@ async function declarersOf(outcome: Outcome): Promise<Pick<FluxRemains, "undecla
     const owner = ownerOf(object);
     const parent = owner && all.find((each) => keyOf(each) === keyOf({ ...owner, kind: "Kustomization" }));
     // A root is created by hand, but a HelmRelease without a parent may come from any tool.
-    return parent === undefined ? kind === "Kustomization" : outcome.moves(parent);
+    const isRoot = kind === "Kustomization" && !managerMarksOf(object)?.some((each) => each.kind === "Application");
+    return parent === undefined ? isRoot : outcome.moves(parent);
   });
   const instances = moving.flatMap(({ object: { metadata } }) => {
     const [name, namespace] = ["name", "namespace"].map((key) => metadata.labels?.[`${FLUX_INSTANCE.group}/${key}`]);
