@@ -11,6 +11,6 @@ export { ARGO_NAMESPACE, type Argo, type ArgoOptions } from "./argo.ts";
 export { describeWithArgo, describeWithFlux, type Peers } from "./describe-with-peers.ts";
 export { type Fingerprints, fingerprints } from "./fingerprints.ts";
 export { FLUX_NAMESPACE, type Flux } from "./flux.ts";
-export { type Files, type Manifest, writeFiles } from "./manifests.ts";
+export type { Files, Manifest } from "./manifests.ts";
 export type { Site } from "./site.ts";
 export type { Result, Terminal } from "./terminal.ts";
