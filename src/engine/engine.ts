@@ -200,7 +200,9 @@ export class Engine {
     this.#wasQuiet = isQuiet;
     if (this.#mode === "watch" && this.#judge.isInitialSearch && this.#isSynced && this.#worker.isLeading)
       this.#search.runWhenIdle(signal).catch(() => {});
-    const asked = await Promise.allSettled([this.#unserved.checkOnce(), this.#lookups.runAll(signal)]);
+    // Before a one-shot run has listed the kinds, every object is unknown. `sync` looks up only those that the lists lack.
+    const awaitsLists = this.#mode === "list" && !this.#isListed && !this.#worker.isLeading;
+    const asked = await Promise.allSettled([this.#unserved.checkOnce(), awaitsLists || this.#lookups.runAll(signal)]);
     this.#options.listener.onPass?.(clock.monotonic() - started);
     for (const answer of asked) if (answer.status === "rejected") throw answer.reason;
   }

@@ -1,9 +1,11 @@
-// Counts what a daemon costs as its add-ons grow, and while it is idle. bench/ measures the time.
+// Counts what a set costs as its add-ons grow, and while nothing changes. bench/ measures the time.
 import { describe, expect, it, vi } from "vitest";
+import type { KubeObject } from "../../src/object/index.ts";
 import { descriptor } from "../../src/render/packages.case.ts";
 import { type AuditedRequest, eventually } from "../control-plane/index.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
-import { configMap, describeWithApiServer, file, reconciled, startDaemon } from "./addon-fixture/index.ts";
+import { configMap, describeWithApiServer, file, reconciled, service, startDaemon } from "./addon-fixture/index.ts";
+import { directoryOn } from "./addon-pass-directory.case.ts";
 
 type Layout = "folders" | "packages";
 
@@ -66,7 +68,7 @@ async function untilIdle(timers: () => readonly number[], ms = 10_000): Promise<
 }
 
 describeWithApiServer(
-  "the cost of a daemon",
+  "the cost of a set",
   (plane) => {
     async function during(work: () => Promise<unknown>): Promise<ReturnType<typeof count>> {
       const before = (await plane().requests({ user: "keelson" })).length;
@@ -115,6 +117,20 @@ describeWithApiServer(
         expect(many.restart.all).toBeLessThan(few.restart.all + MANY / 4);
         expect(many.edit.all).toBeLessThan(few.edit.all + MANY / 4);
       });
+    });
+
+    /** The verbs of the requests for the add-ons' own kinds that an `apply` of unchanged objects sends. */
+    async function readsOfUnchanged(set: string, ...objects: readonly KubeObject[]): Promise<readonly string[]> {
+      const directory = directoryOn(plane, set, ...objects.map(reconciled));
+      await directory.apply();
+      const before = (await plane().requests({ user: "keelson" })).length;
+      expect((await directory.apply()).summary).toEqual({ unchanged: objects.length });
+      const requests = (await plane().requests({ user: "keelson" })).slice(before);
+      return requests.flatMap(({ verb, resource }) => (["services", "statefulsets"].includes(resource) ? verb : []));
+    }
+
+    it("an apply that changes nothing reads each kind once for each of its two labels", async () => {
+      expect(await readsOfUnchanged("unchanged", service("unchanged"))).toEqual(["list", "list"]);
     });
 
     it("an idle leader with an entry for its node has no timer of less than ten seconds", async () => {
