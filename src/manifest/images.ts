@@ -11,9 +11,11 @@ const REFERENCE = /^\w[\w./:@-]*$/;
 const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
 
 /** The images of an object's containers and image volumes, and the `image` fields of a custom resource. */
-export function imagesOf({ kind, body }: ManifestObject): readonly string[] {
-  if (kind === "CustomResourceDefinition" || !body.includes('"image"')) return [];
-  const tree = parseJson(body);
+export function imagesOf(manifest: ManifestObject): readonly string[] {
+  const { kind } = manifest;
+  // The kind comes first, because a daemon has to decompress a CRD's body.
+  if (kind === "CustomResourceDefinition" || !manifest.body.includes('"image"')) return [];
+  const tree = parseJson(manifest.body);
   return imagesIn(fieldOf(tree, kind === "PodTemplate" ? "template" : "spec"), "");
 }
 

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { snapshotOf } from "../samples.case.ts";
 import { adviceOn, conflictingFields } from "./contested.ts";
 
@@ -20,6 +20,15 @@ const webhook = (annotations: object, clientConfig: object): string =>
 const INJECT = { "cert-manager.io/inject-ca-from": "a/cert" };
 
 describe("conflictingFields", () => {
+  it("reads the text of no other object, because a daemon has to decompress a long one", () => {
+    const { objects } = snapshotOf({ "w.yaml": webhook({}, {}), "d.yaml": deployment({ replicas: 1 }) });
+    const read = vi.fn(() => "{}");
+    for (const object of objects) Object.defineProperty(object, "body", { get: read });
+
+    expect(conflictingFields({ objects })).toEqual([]);
+    expect([objects.length, read.mock.calls.length]).toEqual([2, 0]);
+  });
+
   it.each([
     [
       "replicas of what is scaled",

@@ -32,9 +32,10 @@ export function conflictingFields(snapshot: Pick<ManifestSnapshot, "objects">): 
 }
 
 function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, string>): string | undefined {
-  const { kind, name, namespace = "", body } = manifest;
+  const { kind, name, namespace = "" } = manifest;
   const autoscaler = AUTOSCALED.has(kind) ? scaled.get(`${kind}/${namespace}/${name}`) : undefined;
-  if (autoscaler === undefined || fieldOf(fieldOf(parseJson(body), "spec"), "replicas") === undefined) return undefined;
+  if (autoscaler === undefined) return undefined;
+  if (fieldOf(fieldOf(parseJson(manifest.body), "spec"), "replicas") === undefined) return undefined;
   return `HorizontalPodAutoscaler ${autoscaler} scales it: leave spec.replicas out of the manifest, or each keeps reverting the other's value`;
 }
 
