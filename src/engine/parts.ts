@@ -124,6 +124,7 @@ export function createParts(
     objects,
     signal: () => engine.signal(),
     onRefresh: () => watches.refresh(),
+    onChanged: () => listener.onStatus(),
     onServed: () => engine.redeclare(),
   });
   return {

@@ -12,6 +12,8 @@ export interface UnservedKindsPorts {
   readonly onServed: () => Promise<void>;
   /** Called shortly after a CRD or APIService changed, to refresh the served kinds and versions. */
   readonly onRefresh: () => void;
+  /** Called at the same time, for whoever else reads discovery, such as the charts. */
+  readonly onChanged?: () => void;
 }
 
 /** How long to wait after a CRD change before refreshing discovery, which takes a moment to reflect the change. */
@@ -47,6 +49,7 @@ export class UnservedKinds {
       if (this.#port.signal()?.aborted === true) return;
       this.#cluster.client.discovery.invalidate();
       this.#port.onRefresh();
+      this.#port.onChanged?.();
       // Ignore a failure: the next apply or desired set notices the removal too.
       this.#checkRemoved().catch(() => {});
     });
