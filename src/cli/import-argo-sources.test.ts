@@ -1,6 +1,7 @@
 // An Application takes over only if its package renders exactly the objects that the test has put into the cluster.
 
 import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -227,6 +228,43 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
 
     expect((await site.imported()).of("app")).toMatchObject({ ...TAKES_OVER, packages: ["app", "app-extra"] });
     expect(site.written("app/keelson.yaml")).toContain("chart: web-1.0.0.tgz");
+  });
+
+  it.each(["a registry and a chart", "an oci:// source"])("downloads a chart from %s", async (form) => {
+    const archives = directoryWith({});
+    const unused = { "crds/a.yaml": yaml(configMap("skipped")), "values.schema.json": '{"required":["missing"]}' };
+    execFileSync(PROGRAMS.helm, ["package", directoryWith({ ...CHART, ...unused }), "-d", archives]);
+    const content = new Map<string, Buffer>();
+    const store = (mediaType: string, bytes: Buffer) => {
+      const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+      content.set(digest, bytes);
+      return { mediaType, digest, size: bytes.length };
+    };
+    const mediaType = "application/vnd.oci.image.manifest.v1+json";
+    const config = store("application/vnd.cncf.helm.config.v1+json", Buffer.from('{"name":"web","version":"1.0.0"}'));
+    const layers = [
+      store("application/vnd.cncf.helm.chart.content.v1.tar+gzip", readFileSync(join(archives, "web-1.0.0.tgz"))),
+    ];
+    const { digest } = store(mediaType, Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType, config, layers })));
+    const server = createServer(({ url = "" }, response) => {
+      const key = /^\/v2\/charts\/web\/\w+\/(.*)/.exec(url)?.[1]?.replace(/^1\.0\.0$/, digest) ?? "";
+      const bytes = content.get(key);
+      const headers = { "content-type": mediaType, "docker-content-digest": key, "content-length": bytes?.length ?? 0 };
+      response.writeHead(bytes ? 200 : 404, headers).end(bytes);
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const registry = `127.0.0.1:${(server.address() as AddressInfo).port}/charts`;
+    const [source, revision] = form.includes("oci://")
+      ? [{ repoURL: `oci://${registry}/web`, path: "." }, digest]
+      : [{ repoURL: registry, chart: "web" }, "1.0.0"];
+    const helm = { skipCrds: true, skipSchemaValidation: true, values: "data: {a: b}" };
+    const site = await argoSite({});
+    const extras = { status: { sync: { status: "Synced", revision } }, runs: [configMap("app", { a: "b" })] };
+    await site.application("app", { ...source, targetRevision: "1.*", helm }, extras);
+
+    expect((await site.imported()).of("app")).toMatchObject(TAKES_OVER);
+    expect(site.written("app/keelson.yaml")).toContain(`source.keelson.dev/chart: oci://${registry}/web\n`);
   });
 
   it("does not count Argo CD's tracking label as a difference", async () => {

@@ -1,7 +1,8 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { documentsOf } from "../manifest/index.ts";
-import type { KubeObject } from "../object/index.ts";
+import type { JsonObject, KubeObject } from "../object/index.ts";
+import { writeFiles } from "../operations/files.case.ts";
 import { LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { argoObject, argoSite, configMap, yaml } from "./import-argo.case.ts";
 
@@ -23,6 +24,17 @@ const OF_SET = {
 };
 const folders = (...names: readonly string[]) =>
   Object.fromEntries(names.map((name) => [`${name}/a.yaml`, yaml(configMap(name))]));
+
+function releaseSecret(release: JsonObject & { readonly name: string; readonly namespace: string }): KubeObject {
+  const { name, namespace } = release;
+  const labels = { owner: "helm", name, version: "1", status: "deployed" };
+  const content = gzipSync(JSON.stringify({ ...release, version: 1, info: { status: "deployed" } }));
+  return {
+    ...{ apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1" },
+    metadata: { name: `sh.helm.release.v1.${name}.v1`, namespace, labels },
+    stringData: { release: content.toString("base64") },
+  };
+}
 
 describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
   it("leaves Applications out of their parent, orders them by their waves, and deletes parents first", async () => {
@@ -88,23 +100,29 @@ describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
   it("uninstalls a Helm release that has only Argo CD, instead of importing it", async () => {
     const site = await argoSite(folders("app"));
     const annotations = { "meta.helm.sh/release-name": "cd", "meta.helm.sh/release-namespace": "argocd" };
-    const release = {
-      ...{ name: "cd", namespace: "argocd", version: 1, info: { status: "deployed" }, manifest: yaml(CONTROLLER) },
-      chart: { metadata: { name: "argo-cd", version: "9.0.0" } },
-    };
-    await site.put({
-      ...{ apiVersion: "v1", kind: "Secret", type: "helm.sh/release.v1" },
-      metadata: {
-        ...{ name: "sh.helm.release.v1.cd.v1", namespace: "argocd" },
-        labels: { owner: "helm", name: "cd", version: "1", status: "deployed" },
-      },
-      stringData: { release: gzipSync(JSON.stringify(release)).toString("base64") },
-    });
+    const chart = { metadata: { name: "argo-cd", version: "9.0.0" } };
+    await site.put(releaseSecret({ name: "cd", namespace: "argocd", manifest: yaml(CONTROLLER), chart }));
     await site.put({ ...CONTROLLER, metadata: { ...CONTROLLER.metadata, annotations } }, "helm");
     await site.application("app", { path: "app" }, { runs: [configMap("app")] });
 
     expect((await site.imported()).releases).toEqual([]);
     expect(await site.steps()).toContain("helm uninstall cd -n argocd --no-hooks --ignore-not-found");
+  });
+
+  it("leaves the Applications out of a Helm release that has other objects too", async () => {
+    const site = await argoSite({ "chart/Chart.yaml": "apiVersion: v2\nname: a\nversion: 1.0.0\n" });
+    const objects = [configMap("a"), argoObject("Application", "app")];
+    const manifest = yaml(...objects);
+    writeFiles(site.clone, { "chart/templates/a.yaml": manifest });
+    const templates = [{ name: "templates/a.yaml", data: btoa(manifest) }];
+    const chart = { metadata: { apiVersion: "v2", name: "a", version: "1.0.0" }, templates };
+    await site.put(releaseSecret({ name: "mixed", namespace: "default", manifest, chart }));
+    for (const object of objects) await site.put(object, "helm");
+
+    const { out } = await site.run(`import mixed --chart ${site.clone}/chart --addon-path DIR`);
+
+    expect(out).toContain("takes over without a restart");
+    expect(documentsOf((await site.run("render DIR/mixed")).out)).toMatchObject([{ kind: "ConfigMap" }]);
   });
 
   it("keeps an object's own sync options, also if the guard is set already", async () => {
