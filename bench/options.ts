@@ -2,9 +2,11 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { repositoryRoot } from "../test/control-plane/binaries.ts";
 import { contenderIds } from "./contenders.ts";
-import type { ContenderId } from "./controllers/run.ts";
 import { BenchError } from "./errors.ts";
 import { OTHER_PARTS, PAGE_PARTS, type PartName } from "./results.ts";
+
+/** The daemon, and the controllers that run beside it. */
+export type ContenderId = "keelson" | (typeof CONTROLLERS)[number];
 
 /** Which benchmarks to run, and their sizes and durations. */
 export interface Settings {

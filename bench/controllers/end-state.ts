@@ -97,7 +97,7 @@ function fieldsOf(kind: string, object: Listed): ReadonlyMap<string, unknown> {
   return fields;
 }
 
-/** Versions of Helm disagree on the newlines after a block scalar at the end of a template. */
+/** A block scalar at the very end of a template gets a final newline from Helm 4, unless a post-renderer runs, as in Flux. */
 function trimmed(_: string, value: unknown): unknown {
   return typeof value === "string" ? value.replace(/\n+$/, "") : value;
 }

@@ -7,6 +7,7 @@ import { Processes } from "../../test/peers/processes.ts";
 import { Site } from "../../test/peers/site.ts";
 import { BenchError } from "../errors.ts";
 import { apiServerOf, type Fixture, untilQuiet, withFixture } from "../fixture.ts";
+import type { ContenderId } from "../options.ts";
 import type { PublicAddon } from "../public-addons.ts";
 import { ArgoContender } from "./argo.ts";
 import { type Arena, type Contender, getJson, mergePatch } from "./contender.ts";
@@ -23,7 +24,6 @@ export const CONTENDERS: Readonly<Record<ContenderId, { readonly name: string; b
   "flux-tuned": { name: "Flux, tuned", build: (arena) => new FluxContender(arena, { isTuned: true }) },
   argo: { name: "Argo CD", build: (arena) => new ArgoContender(arena) },
 };
-export type ContenderId = "keelson" | "flux" | "flux-tuned" | "argo";
 
 export type PhaseName = "installation" | "idle" | "small edit" | "large edit" | "drift" | "check" | "restart";
 

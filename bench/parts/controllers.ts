@@ -2,15 +2,8 @@
 import { availableParallelism } from "node:os";
 import { differencesBetween } from "../controllers/end-state.ts";
 import type { PhaseCost } from "../controllers/phase.ts";
-import {
-  CONTENDERS,
-  type ContenderId,
-  type Outcome,
-  type PhaseName,
-  type Plan,
-  runContender,
-} from "../controllers/run.ts";
-import type { Settings } from "../options.ts";
+import { CONTENDERS, type Outcome, type PhaseName, type Plan, runContender } from "../controllers/run.ts";
+import type { ContenderId, Settings } from "../options.ts";
 import { ALL_ADDONS, describeOrigin, FEW_ADDONS, findPublicAddons } from "../public-addons.ts";
 import { type Ratio, reportRatios } from "../ratios.ts";
 import { atMost, type Figure, type Section } from "../results.ts";
@@ -49,7 +42,7 @@ const UNITS: Readonly<Record<keyof PhaseCost, Ratio["unit"]>> = {
   ...{ requests: "requests", writes: "writes", peak: "MB", resident: "MB", anonymous: "MB" },
 };
 
-const METHOD = `No Pod runs, and no tool waits for Pods, runs hooks or elects a leader. Each is told of a push at once: Keelson by SIGHUP, the others by the annotation that their webhook sets. Times come from the audit log. The installation ends with the last write to an add-on, an edit of a chart's values with the write of its Deployment, and a restart when the tool is silent. CPU time includes child processes, and the requests include those for a tool's own objects, but no access reviews. Tuned, Flux has 10 workers, 500 requests a second and a 5 s delay for dependencies. Argo CD is not tuned; it uses server-side apply and diff.
+const METHOD = `No Pod runs, and no tool waits for Pods, runs hooks or elects a leader. Each is notified of a push at once: Keelson by SIGHUP, the others by the annotation that their webhook sets. Times come from the audit log. The installation ends with the last write to an add-on, an edit of a chart's values with the write of its Deployment, and a restart when the tool is silent. CPU time includes child processes, and the requests include those for a tool's own objects, but no access reviews. Tuned, Flux has 10 workers, 500 requests a second and a 5 s delay for dependencies. Argo CD is not tuned; it uses server-side apply and diff.
 
 What is not equal:
 
@@ -62,7 +55,7 @@ What is not equal:
 - Argo CD's Redis is counted, but is not restarted, and its content is not part of the stored state.
 - Argo CD's servers are one program, whose pages resident memory counts twice. Anonymous memory does not.
 - An Application that stays OutOfSync after a successful sync counts as applied.
-- The comparison of the end states leaves out each tool's labels and annotations, Namespaces' metadata, generated passwords and certificates, values that the API server allocates, and trailing newlines, on which versions of Helm disagree.`;
+- The comparison of the end states leaves out each tool's labels and annotations, Namespaces' metadata, generated passwords and certificates, values that the API server allocates, and trailing newlines. Those differ if a template ends in a block scalar without a newline, as Velero's \`repo-maintenance\` does: Helm 4 adds one, but not with a post-renderer, which Flux always uses.`;
 
 export async function measureControllers(settings: Settings): Promise<readonly Section[]> {
   const addons = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS, settings);
