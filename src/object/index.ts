@@ -73,6 +73,7 @@ export {
   type ManagerMark,
   managerMarksOf,
   markRemovals,
+  trackingLabelOf,
   withoutManagerMarks,
 } from "./manager-marks.ts";
 export {
@@ -83,7 +84,7 @@ export {
   mistypedMarks,
   protectionKeys,
 } from "./marks.ts";
-export { isCredentialName, isHostSetting, onlyEndsLikeCredential } from "./mask-names.ts";
+export { isCredentialName, onlyEndsLikeCredential } from "./mask-names.ts";
 export {
   isSecret,
   /** @internal For tests. */

@@ -6,13 +6,17 @@ import { type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
 import {
   type FieldSet,
   fieldDiff,
+  groupVersionKindOf,
   KEELSON_PREFIX,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
   type ManagedFieldsEntry,
   MODE_LABEL,
+  parseJson,
   type SecretMask,
+  stringifyJson,
   subtree,
+  trackingLabelOf,
   unionFields,
   unionOf,
 } from "../../../object/index.ts";
@@ -42,13 +46,15 @@ const MARKS: readonly string[] = [
   APPLYSET_PART_OF_LABEL,
   LAST_APPLIED_ANNOTATION,
   "app.kubernetes.io/managed-by",
+  // The hand-over from Argo CD adds to the options that a package declares.
+  "argocd.argoproj.io/sync-options",
 ];
 /**
  * Tracking labels and annotations that Argo CD and Flux add to a chart's objects. Replacing their field manager removes
- * them.
+ * them. Flux also makes kustomize note an object's origin, if the kustomization has no `resources`.
  */
 const TRACKING =
-  /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/|kustomize\.toolkit\.fluxcd\.io\/name(?:space)?$)/;
+  /^(?:app\.kubernetes\.io\/instance$|argocd\.argoproj\.io\/|helm\.toolkit\.fluxcd\.io\/|kustomize\.toolkit\.fluxcd\.io\/name(?:space)?$|config\.kubernetes\.io\/origin$|alpha\.config\.kubernetes\.io\/transformations$)/;
 
 /** The dependencies of a dry run. */
 export interface DryRunContext extends Term {
@@ -77,10 +83,12 @@ export function dryRun(
   writers: readonly string[],
   context: DryRunContext,
 ): Promise<readonly DryRun[]> {
-  const applied = new Map(context.overridden(objects).map((each) => [identityOf(each), each]));
+  // Kinds of two API groups may have one name, as Talos's ServiceAccount and that of Kubernetes do.
+  const keyOf = (object: ManifestObject): string => `${groupVersionKindOf(object).group} ${identityOf(object)}`;
+  const applied = new Map(context.overridden(objects).map((each) => [keyOf(each), each]));
   const mask = secretMaskOf([...objects, ...applied.values()]);
   return mapInParallel(objects, async (object) => {
-    const options = { manifest: applied.get(identityOf(object)), writers, mask };
+    const options = { manifest: applied.get(keyOf(object)), writers, mask };
     const first = await dryRunOf(await locate(object, context), options, context);
     if (first.changes.length === 0 || first.live === undefined) return first;
     // Repeat the dry run if the object has changed: a controller may have written it between the read and the dry run.
@@ -142,7 +150,7 @@ async function dryRunOf(
   try {
     const previewed = { desired, resource, live: asFormer(live, former) };
     const result = await previewWrite({ client, identity: IDENTITY }, previewed, signal);
-    const paths = fieldDiff(contentOf(live, result), contentOf(result, result)).map(({ path }) => path);
+    const paths = changedPaths(live, result);
     if (paths.length === 0) return unchanged;
     const written = result.metadata.managedFields?.filter(({ manager }) => manager === IDENTITY.manager) ?? [];
     return changing(paths, fieldsOf([...former, ...written]));
@@ -154,6 +162,26 @@ async function dryRunOf(
   }
 }
 
+/** The fields that a dry run changes. Helm 4 can keep one more newline at the end of a text than Helm 3. */
+function changedPaths(live: KubeObject, result: KubeObject): readonly string[] {
+  const before = contentOf(live, result, live);
+  const after = contentOf(result, result, live);
+  const paths = fieldDiff(before, after).map(({ path }) => path);
+  if (paths.length === 0) return paths;
+  const beyond = fieldDiff(withoutLastNewlines(before), withoutLastNewlines(after)).map(({ path }) => path);
+  return paths.map((path) => (beyond.includes(path) ? path : `${path} (only trailing newlines)`));
+}
+
+function withoutLastNewlines(object: KubeObject): KubeObject {
+  const decoded = Object.entries(object.kind === "Secret" ? (object.data ?? {}) : {}).map(([key, text]) => [
+    key,
+    Buffer.from(String(text), "base64").toString("latin1"),
+  ]);
+  const text = stringifyJson(decoded.length === 0 ? object : { ...object, data: Object.fromEntries(decoded) });
+  // In JSON, a run of escaped newlines before a closing quote ends a text.
+  return parseJson(text.replace(/(?:\\n)+(")?|\\./g, (match, quote?: string) => quote ?? match)) as KubeObject;
+}
+
 /** The fields of these entries. A key that was applied in a Secret's `stringData` is stored in `data`. */
 function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
   const all = unionOf(entries.map(({ fieldsV1 = {} }) => fieldsV1));
@@ -163,12 +191,15 @@ function fieldsOf(entries: readonly ManagedFieldsEntry[]): FieldSet {
 
 /**
  * Strips an object for comparison. Removes its status, Keelson's and Helm's labels and annotations, and any tracking
- * metadata that the dry run's `result` no longer has.
+ * metadata that the dry run's `result` no longer has. If Argo CD tracks `live` by its instance label, it has overwritten the
+ * chart's own value, so that label is removed too.
  */
-function contentOf({ status: _, ...object }: KubeObject, result: KubeObject): KubeObject {
+function contentOf({ status: _, ...object }: KubeObject, result: KubeObject, live: KubeObject): KubeObject {
+  const tracking = trackingLabelOf(live);
   const [labels, annotations] = (["labels", "annotations"] as const).map((field) => {
     const isMark = (key: string): boolean =>
       MARKS.includes(key) ||
+      (field === "labels" && key === tracking) ||
       MARK_PREFIXES.some((prefix) => key.startsWith(prefix)) ||
       (TRACKING.test(key) && result.metadata[field]?.[key] === undefined);
     return Object.fromEntries(Object.entries(object.metadata[field] ?? {}).filter(([key]) => !isMark(key)));
