@@ -17,7 +17,7 @@ const TITLE = "Charts with many CRDs";
 const LARGEST = "addon-00";
 
 const PROFILE =
-  "A restart reads every CRD and compares it with its manifest. The daemon keeps the desired CRDs as JSON text, which takes 15.5 MB.";
+  "A restart reads every CRD and compares it with its manifest. The idle daemon keeps the desired CRDs compressed.";
 
 type DaemonSample = Readonly<Record<"restart" | "edit" | "megabytes", number>>;
 
