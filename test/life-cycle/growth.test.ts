@@ -61,6 +61,17 @@ describe.each([
     expect(large.questions).toBeLessThanOrEqual(100 * small.questions);
   });
 
+  it("chooses the version of an unchanged add-on without asking whether its objects exist", () => {
+    const situation = installed(1, isChart).situation();
+    const asked: string[] = [];
+    const uidOf = (key: string) => asked.push(key) && situation.cluster.uidOf(key);
+    const cluster = { ...situation.cluster, uidOf } as core.ClusterView;
+
+    const choice = core.choose({ ...situation, cluster }, core.named(situation.state, "a0")!);
+
+    expect([choice, asked]).toEqual([{ reason: { kind: "current" } }, []]);
+  });
+
   it("decides about one add-on without looking at the objects of the others", () => {
     const questions = [20, 200].map((addons) => {
       const cluster = installed(addons, isChart);
