@@ -20,7 +20,8 @@ import {
   maskedPaths,
   maskSecretPair,
   type ObjectRef,
-  replaceParentPatches,
+  ParentRepair,
+  stringifyJson,
 } from "../../object/index.ts";
 import { readinessOf } from "../../readiness/index.ts";
 import type { FieldChange, TakesReport } from "../reports.ts";
@@ -94,8 +95,45 @@ async function diffOfApply(desired: DesiredObject, context: DiffContext): Promis
     // Return only the remark, without a diff: the dry run cannot succeed until the migration or repair has been done.
     if (remark !== undefined)
       return { ...NOTHING, remark, ...(isRecreated(error, desired, before) && { recreates: true }) };
+    const replaced = await diffOfReplacement(error, { ...object, desired }, context);
+    if (replaced !== undefined) return replaced;
     throw error;
   }
+}
+
+/**
+ * An apply can be rejected only because of what it is merged with, and Keelson then replaces the parent of the field. If the
+ * API server rejects each such patch too, the manifest itself is invalid, and this returns undefined.
+ */
+async function diffOfReplacement(
+  error: unknown,
+  { live, tree, desired: { resource, ref } }: Pair & { readonly desired: DesiredObject },
+  { client, identity, signal }: DiffContext,
+): Promise<StepDiff | undefined> {
+  if (live === undefined || resource === undefined || !isKeelsonError(error, "Invalid")) return undefined;
+  const repair = new ParentRepair(tree, error.causes);
+  const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
+  // The object may change meanwhile, and a dry run needs no precondition.
+  for (let patch = repair.next(live); patch !== undefined; patch = repair.next(live)) {
+    try {
+      const body = stringifyJson(patch.slice(1));
+      const { object } = await client.patch(resource, ref, { type: "json", body }, options);
+      // The apply that follows the patch cannot be tried, so its changes are taken from the manifest.
+      const declared = changesOf(object, tree).filter(({ after }) => after !== undefined);
+      const diff = [...changesOf(live, object), ...declared];
+      const remark = `a field that server-side apply cannot change is replaced${rejectedFields(error)}`;
+      return {
+        diff,
+        takes: [],
+        remark,
+        ...(RESTARTING.has(ref.kind) && diff.some(isOfPodTemplate) && { restarts: true }),
+      };
+    } catch (refusal) {
+      if (!isKeelsonError(refusal, "Invalid", "Immutable")) throw refusal;
+      repair.patchRefused(refusal.causes);
+    }
+  }
+  return undefined;
 }
 
 /**
@@ -140,12 +178,9 @@ function repairOf(error: unknown, desired: DesiredObject, object: Pair): string 
   if (object.live === undefined) return undefined;
   if (isKeelsonError(error) && isRecreated(error, desired, object.live))
     return `an immutable field changes: it is deleted and recreated${rejectedFields(error)}`;
-  if (isKeelsonError(error, "TrackingUnreliable"))
-    return "managedFields name a version that is no longer served: migrated first";
-  if (!isKeelsonError(error, "Invalid")) return undefined;
-  return replaceParentPatches(object.live, object.tree, error.causes).length === 0
-    ? undefined
-    : `a field that server-side apply cannot change is replaced${rejectedFields(error)}`;
+  return isKeelsonError(error, "TrackingUnreliable")
+    ? "managedFields name a version that is no longer served: migrated first"
+    : undefined;
 }
 
 function isRecreated(error: unknown, desired: DesiredObject, live: KubeObject | undefined): boolean {

@@ -16,13 +16,7 @@ function faults(files: Record<string, string>, parts: Partial<ManifestSnapshot> 
 
 describe("the faults of a source", () => {
   it("do not include a removed file or add-on", () => {
-    expect(faults(WITHOUT_DNS)).toEqual({
-      errors: {},
-      mentions: new Map(),
-      suspects: [],
-      mounts: [],
-      excludesAccepted: false,
-    });
+    expect(faults(WITHOUT_DNS)).toEqual({ errors: {}, mentions: new Map(), suspects: [], mounts: [] });
   });
 
   it("blame an invalid file on its add-on alone, even if the file is new", () => {

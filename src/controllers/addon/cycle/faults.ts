@@ -2,9 +2,9 @@
 import { type DesiredSet, describeUnreadable } from "../../../engine/index.ts";
 import { addonOf, type ManifestSnapshot } from "../../../manifest/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
-import { DESCRIPTOR_FILE, describedFolders, isExcluded, isInFolder } from "../../../source/index.ts";
+import { DESCRIPTOR_FILE, describedFolders, isInFolder } from "../../../source/index.ts";
 import { addonAt, isAddonFile } from "../config-maps/addon.ts";
-import { type Addon, activeOf, renderOf, type State } from "../decide/index.ts";
+import { type Addon, activeOf, type State } from "../decide/index.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
 
 /** The faults of one reading of a source. */
@@ -17,8 +17,6 @@ export interface Faults {
   readonly suspects: readonly string[];
   /** See `State.mounts`. */
   readonly mounts: readonly string[];
-  /** See `Files.excludesAccepted`. */
-  readonly excludesAccepted: boolean;
 }
 
 /** A chart archive or a kustomization in a sub-folder. */
@@ -45,8 +43,7 @@ export function faultsOf(source: AddonSnapshot, offered: DesiredSet, state: Stat
   }
   const suspects = [...all.flatMap(({ message, isSuspect }) => (isSuspect ? message : [])), ...straysIn(snapshot)];
   const mounts = new Set([...snapshot.mounts, ...lost.map(({ folder }) => folder)].filter((folder) => folder !== ""));
-  const excludesAccepted = isHiddenByPattern(source, state, hides);
-  return { errors, mentions, suspects: [...new Set(suspects)], mounts: [...mounts].sort(), excludesAccepted };
+  return { errors, mentions, suspects: [...new Set(suspects)], mounts: [...mounts].sort() };
 }
 
 /** It is an error of `addon`. `names` is an object that an invalid document names. */
@@ -96,18 +93,6 @@ function lostMount(folder: string, { addons }: State, hides: Hides): readonly (F
   return [...addons.keys()].flatMap((addon) =>
     hides(addon, (_, file) => isInFolder(file, folder)) ? { addon, message, folder } : [],
   );
-}
-
-/** The patterns decide, and not the files that exist, because a bundle or an artifact may lack the excluded ones. */
-function isHiddenByPattern({ snapshot, packages }: AddonSnapshot, { addons }: State, hides: Hides): boolean {
-  const { patterns } = snapshot.exclusion ?? {};
-  if (patterns === undefined) return false;
-  const present = new Set(packages.map(({ name }) => name));
-  return [...addons].some(([name, addon]) => {
-    if (addon.source === undefined || present.has(name)) return false;
-    const folder = renderOf(addon, activeOf(addon).render)?.details?.folder;
-    return hides(name, (_, file) => isExcluded(patterns, folder === undefined ? file : `${folder}/`));
-  });
 }
 
 function membersOf(addon: Addon | undefined): Iterable<readonly [string, { readonly file: string }]> {
