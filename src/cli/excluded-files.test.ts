@@ -1,4 +1,4 @@
-import { mkdirSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { CONFIG_MAPS } from "../controllers/addon/index.ts";
@@ -54,6 +54,19 @@ describe("a .keelsonignore", () => {
     expect(await names()).toBe(left);
   });
 
+  it.each([
+    ["into a folder that the same change excludes", "other", "charts/", "charts/net"],
+    ["to a name that an older pattern matches", "test*", "test*", "testnet"],
+  ])("asks before it deletes a package that has moved %s", async (_, before, after, folder) => {
+    const { root, run, apply, names } = await started();
+    await apply({ ".keelsonignore": before, "charts/README": "" });
+    renameSync(join(root, "net"), join(root, folder));
+    writeFiles(root, { ".keelsonignore": after });
+
+    expect((await run("apply DIR")).out).toContain("a pattern in .keelsonignore");
+    expect(await names()).toBe("cni dns web");
+  });
+
   it("restores what it hid, and holds no later removal", async () => {
     const { root, run, apply, names } = await started();
     writeFiles(root, { ".keelsonignore": "dns\nnet" });
@@ -61,7 +74,7 @@ describe("a .keelsonignore", () => {
 
     await apply({ ".keelsonignore": "docs" });
     rmSync(join(root, "UP.YAML"));
-    await apply();
+    await apply({ ".keelsonignore": "# The manual.\r\ndocs\r\n", "docs/a.yaml": WORKFLOW });
 
     expect(await names()).toBe("cni dns");
   });

@@ -200,8 +200,8 @@ export interface Environments {
 
 /** What a `.keelsonignore` excludes. */
 export interface Exclusion {
-  /** The file's text. */
-  readonly patterns: string;
+  /** Covers the patterns, and the excluded folders that are packages. If it changes, files may be hidden instead of removed. */
+  readonly digest: string;
   /** The excluded files and folders, but not what is below those. A folder ends with a slash. */
   readonly paths: readonly string[];
 }

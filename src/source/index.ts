@@ -24,7 +24,7 @@ export { withBundles } from "./bundles/with-bundles.ts";
 export { compareBytes } from "./directory/build-snapshot.ts";
 export type { DirectorySourceOptions } from "./directory/directory-source.ts";
 export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source.ts";
-export { IGNORE_FILE, isExcluded } from "./directory/exclusion.ts";
+export { IGNORE_FILE } from "./directory/exclusion.ts";
 export {
   DESCRIPTOR_FILE,
   ENVIRONMENTS_FOLDER,

@@ -119,7 +119,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "doubtful-source",
     doc: [
-      "Since it was last declared, the directory was missing or empty and has not got the same files back, or another source (`--source`, else the path) took over, or a pattern in `.keelsonignore` began to hide something that ran.",
+      "Since it was last declared, the directory was missing or empty and has not got the same files back, or another source (`--source`, else the path) took over, or `.keelsonignore` got other patterns or excluded another package.",
       "needs confirmation",
     ],
     find: doubt(lastingDoubt),

@@ -1,4 +1,5 @@
 import { type LoadedText, loadText, MAX_FILE_BYTES } from "../../manifest/index.ts";
+import { IGNORE_FILE } from "../directory/exclusion.ts";
 import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
 import type { FileSystem } from "../directory/file-system.ts";
 import { scanDirectory } from "../directory/scan.ts";
@@ -18,7 +19,7 @@ export function requireAddons(
   advice: Readonly<Record<"onPackage" | "onEmpty", string>>,
   root: string = TREE_ROOT,
 ): void {
-  const { files } = scanDirectory(fileSystem, root);
+  const { files, exclusion } = scanDirectory(fileSystem, root);
   const bytesOf = (file: ScannedFile): Uint8Array =>
     file.kind === "file" ? fileSystem.read(file.readPath, MAX_FILE_BYTES).bytes : new Uint8Array();
   const top = files.get(DESCRIPTOR_FILE);
@@ -35,6 +36,10 @@ export function requireAddons(
     if (objects.length > 0) return;
     why ||= problems[0] === undefined ? "" : ` (${file.path}:${problems[0].line ?? 1}: ${problems[0].message})`;
   }
+  if (exclusion !== undefined && exclusion.paths.length > 0)
+    throw invalid(
+      `it has no Kubernetes object and no package that its ${IGNORE_FILE} does not exclude${why}: correct the patterns`,
+    );
   throw invalid(`it is empty, or has no Kubernetes object and no package${why}: ${advice.onEmpty}`);
 }
 

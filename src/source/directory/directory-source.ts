@@ -325,10 +325,12 @@ export class DirectorySource implements Source {
   /**
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
-  #noteSurroundings({ ignored, exclusion, mounts: found, environments, configMaps }: ScanResult): void {
+  #noteSurroundings({ ignored, exclusion: latest, mounts: found, environments, configMaps }: ScanResult): void {
     // While any file change is pending, keep listing the mount points that have disappeared. A file's removal takes effect
     // only after a delay, so snapshots still have the files of such a mount. They must list the mount for just as long.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
+    // For the same reason, a snapshot must not show a new pattern before the files that it hides are gone.
+    const exclusion = this.#ledger.unsettled.size > 0 ? this.#exclusion : latest;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps, exclusion],
       [this.#ignored, [...this.#mounts], this.#available, this.#configMaps, this.#exclusion],

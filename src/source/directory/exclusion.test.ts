@@ -1,8 +1,10 @@
 import { spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { ManualClock } from "../../async/index.ts";
 import { folderOf, writeFiles } from "../../render/packages.case.ts";
 import { LACKS_GIT } from "../git/repository.case.ts";
+import { DirectorySource } from "./directory-source.ts";
 import { nodeFileSystem } from "./file-system.ts";
 import { scanDirectory } from "./scan.ts";
 
@@ -48,4 +50,20 @@ it("excludes no override of an environment", () => {
   const { files } = scanDirectory(nodeFileSystem, root, { environments: "all" });
 
   expect([...files.keys()]).toEqual(["_environments/prod/a.yaml"]);
+});
+
+it("shows a new pattern only once the files that it hides have left the snapshot", async () => {
+  const root = folderOf({ "a.yaml": "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}" });
+  const clock = new ManualClock(Date.now() + 60_000);
+  const source = new DirectorySource({ root, clock });
+  const scan = async () => {
+    const { objects, exclusion } = await source.scanNow(new AbortController().signal);
+    return [objects.length, exclusion?.paths];
+  };
+  await scan();
+  writeFiles(root, { ".keelsonignore": "a.yaml" });
+
+  expect(await scan()).toEqual([1, undefined]);
+  await clock.advance(1_000);
+  expect(await scan()).toEqual([0, ["a.yaml"]]);
 });

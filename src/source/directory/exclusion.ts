@@ -1,9 +1,10 @@
 // The patterns that exclude files and folders from an add-on directory.
 
 import ignore from "ignore";
-import { MAX_FILE_BYTES } from "../../manifest/index.ts";
+import { contentDigest, type Exclusion, MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { memoizeByText } from "../../object/index.ts";
 import { textOf } from "../text-of.ts";
+import { DESCRIPTOR_FILE } from "./file-rules.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
 
 /** The file with Git's ignore patterns, in the root of an add-on directory. */
@@ -19,6 +20,26 @@ const matcherOf = memoizeByText(
 /** Whether the patterns exclude a path that is relative to the root. The path of a folder ends with a slash. */
 export function isExcluded(patterns: string, path: string): boolean {
   return path !== "" && matcherOf(patterns).ignores(path);
+}
+
+/**
+ * Describes what the patterns have excluded below a root. Other paths than packages are not in the digest, because a checkout
+ * has files that its commit lacks, and a plan must get the same digest as the daemon.
+ */
+export function exclusionOf(
+  fileSystem: FileSystem,
+  { root, patterns, paths }: { readonly root: string; readonly patterns: string; readonly paths: readonly string[] },
+): Exclusion {
+  const isPackage = (path: string): boolean => {
+    try {
+      return path.endsWith("/") && fileSystem.stat(`${root}/${path}${DESCRIPTOR_FILE}`) !== undefined;
+    } catch (error) {
+      if (error instanceof FileError) return false;
+      throw error;
+    }
+  };
+  const lines = patterns.split(/\r?\n/).filter((line) => line.trim() !== "" && !line.startsWith("#"));
+  return { digest: contentDigest(JSON.stringify([lines, paths.filter(isPackage).sort()])), paths };
 }
 
 /**

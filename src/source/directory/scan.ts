@@ -2,7 +2,7 @@ import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
 import { packageNeedsPrograms } from "../packages/needs-programs.ts";
 import { withSharedFiles } from "../packages/shared-files.ts";
-import { IGNORE_FILE, isExcluded, readPatterns } from "./exclusion.ts";
+import { exclusionOf, IGNORE_FILE, isExcluded, readPatterns } from "./exclusion.ts";
 import {
   configMapsAmong,
   DESCRIPTOR_FILE,
@@ -59,7 +59,7 @@ class Scan {
   #links: PendingLink[] = [];
   #environments: readonly string[] | undefined;
   #configMaps: readonly string[] | undefined;
-  #exclusion: { readonly patterns: string; readonly paths: string[] } | undefined;
+  #exclusion: { readonly root: string; readonly patterns: string; readonly paths: string[] } | undefined;
   #hasRaced = false;
 
   constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [], boundary }: ScanScope) {
@@ -77,7 +77,7 @@ class Scan {
       state,
       files: this.#files,
       ignored: this.#ignored,
-      exclusion: this.#exclusion,
+      exclusion: this.#exclusion && exclusionOf(this.#fileSystem, this.#exclusion),
       watchTargets: this.#targets,
       mounts: this.#mounts,
       environments: this.#environments,
@@ -97,7 +97,8 @@ class Scan {
       const all = this.#fileSystem.list(real);
       this.#configMaps = configMapsAmong(all.map(({ name }) => name));
       const entries = this.#role === "overrides" ? all : all.filter(({ name }) => name !== IGNORE_FILE);
-      if (entries.length < all.length) this.#exclusion = { patterns: readPatterns(this.#fileSystem, real), paths: [] };
+      if (entries.length < all.length)
+        this.#exclusion = { root: real, patterns: readPatterns(this.#fileSystem, real), paths: [] };
       this.#walk({ real, path: "", stat, entries });
       this.#followLinks();
       return { kind: "read" };
@@ -235,7 +236,7 @@ class Scan {
   }
 
   #visitDirectory(name: string, { real, path }: Place): void {
-    if (name.startsWith("..")) return;
+    if (name.startsWith("..") || name === ".git") return;
     const stat = this.#stat(real, path);
     if (stat?.kind === "directory") this.#walkDirectory(real, path, stat);
   }

@@ -19,12 +19,12 @@ import { isMentioned, wantedOf } from "./wanted.ts";
 /** Accepts the files as the next generation. An add-on whose files are unchanged costs one comparison. */
 export function accept(draft: Draft, files: Files): void {
   const generation = nextGeneration(draft.situation);
-  const { digest, content, source, mounts } = files;
+  const { digest, content, source, mounts, exclusion, declaresNothing: isEmptied } = files;
   const doubt = doubtOf(draft.state, files, generation);
   const suspects = Object.fromEntries(
     (files.suspects ?? []).map((fault) => [fault, draft.state.suspects?.[fault] ?? generation]),
   );
-  draft.set({ generation, digest, content, source, mounts, suspects, doubt, isEmptied: files.declaresNothing });
+  draft.set({ generation, digest, content, source, mounts, exclusion, suspects, doubt, isEmptied });
 
   for (const [name, addon] of [...draft.state.addons])
     if (addon.source !== undefined && !files.addons.has(name))
@@ -51,9 +51,9 @@ export function settle(draft: Draft): void {
     if (source === undefined && next !== undefined) draft.editAddon(name, () => ({ next: undefined }));
 }
 
-function doubtOf(state: State, { source, digest, excludesAccepted }: Files, generation: number): State["doubt"] {
+function doubtOf(state: State, { source, digest, exclusion }: Files, generation: number): State["doubt"] {
   if ((state.source ?? source) !== source) return { generation, cause: "other source" };
-  if (excludesAccepted === true) return { generation, cause: "excluded" };
+  if (exclusion !== undefined && exclusion !== state.exclusion) return { generation, cause: "excluded" };
   return state.isEmptied === true && digest !== state.digest ? { generation, cause: "was empty" } : state.doubt;
 }
 

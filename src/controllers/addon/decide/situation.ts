@@ -128,8 +128,7 @@ export interface Files {
   readonly source?: string | undefined;
   readonly mounts?: readonly string[] | undefined;
   readonly suspects?: readonly string[] | undefined;
-  /** An ignore pattern hides objects of the accepted files. */
-  readonly excludesAccepted?: boolean | undefined;
+  readonly exclusion?: string | undefined;
   /** The directory does not exist. It is never accepted. */
   readonly isMissing?: boolean | undefined;
   /** Not one object can be read. If only errors hide them, it is accepted, but counts as having been empty. */

@@ -19,6 +19,8 @@ export interface State {
   readonly source?: string | undefined;
   /** The folders of the source that have been mount points. */
   readonly mounts?: readonly string[] | undefined;
+  /** The digest of what the source's `.keelsonignore` excludes. */
+  readonly exclusion?: string | undefined;
   /**
    * The faults of the source that hide no known object, such as a new empty file, each with the generation in which it began.
    * An object that was removed then or before may have moved there.
@@ -26,7 +28,7 @@ export interface State {
   readonly suspects?: Readonly<Record<string, number>> | undefined;
   /** A leader has found its source missing or empty since it was accepted. */
   readonly isEmptied?: boolean | undefined;
-  /** The removals up to this generation need a confirmation, because the source was empty before it, or another one. */
+  /** The removals up to this generation need a confirmation, because the source was empty before it, was another one, or excluded other files. */
   readonly doubt?:
     | { readonly generation: number; readonly cause: "was empty" | "other source" | "excluded" }
     | undefined;

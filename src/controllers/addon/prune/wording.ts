@@ -166,7 +166,8 @@ export class Wording {
     const { doubt, source } = situation.state;
     if (situation.leader.files?.isMissing === true) return "the directory is missing: restore it";
     if (isEmptied(situation) || doubt === undefined || doubt.cause === "was empty") return WAS_EMPTY;
-    if (doubt.cause === "excluded") return "a pattern in .keelsonignore may only hide it: if so, correct the pattern";
+    if (doubt.cause === "excluded")
+      return "a pattern in .keelsonignore may only hide it, as the excluded files have changed: if so, correct the pattern";
     return `it may have been applied from another source (path, --source or default namespace), and ${source} does not declare it`;
   }
 }
