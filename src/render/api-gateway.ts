@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import { isKeelsonError, messageOf } from "../errors/index.ts";
 import type { RawResponse } from "../kube/index.ts";
 import { fieldOf } from "../object/index.ts";
-import { HelmReads, type RenderClient } from "./helm-reads.ts";
+import { HelmReads, purposeOf, type RenderClient } from "./helm-reads.ts";
 import type { PromisedCrds } from "./promised-crds.ts";
 import type { Workspace } from "./workspace.ts";
 
@@ -78,7 +78,7 @@ async function read(
       .filter((type) => type.includes("json"))
       .join(",") || "application/json";
   const [path = ""] = url.split("?");
-  const isLookup = /^\/(?:api|apis\/[^/]+)\/[^/]+\/./.test(path);
+  const isLookup = purposeOf(path) === "lookup";
   if (isLookup) onLookup?.();
   const promised = (body?: string): string | undefined => JSON.stringify(crds?.respond(path, body));
   try {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { HelmReads } from "./helm-reads.ts";
+import { HelmReads, purposeOf } from "./helm-reads.ts";
 
 const JSON_TYPE = "application/json";
 
@@ -56,5 +56,15 @@ describe("the reads of Helm", () => {
     await run(url, url);
 
     expect(sent).toEqual([url, url]);
+  });
+});
+
+describe("purposeOf", () => {
+  it.each([
+    ["discovery", ["/version", "/api", "/api/v1", "/apis", "/apis/apps", "/apis/apps/v1"]],
+    ["lookup", ["/api/v1/nodes", "/api/v1/namespaces/default/secrets/a", "/apis/apps/v1/deployments"]],
+    ["other", ["/", "/openapi/v3", "/version/more", "/api/v1/"]],
+  ])("knows the paths for %s", (purpose, paths) => {
+    expect(paths.map(purposeOf)).toEqual(paths.map(() => purpose));
   });
 });

@@ -3,7 +3,15 @@ import type { KubeClient, RawResponse } from "../kube/index.ts";
 /** The part of a client that a render uses. Without `discovery`, Helm's discovery is not shared with the client's. */
 export type RenderClient = Pick<KubeClient, "raw"> & Partial<Pick<KubeClient, "discovery">>;
 
-const DISCOVERY = /^\/(?:version|api(?:\/[^/]+)?|apis(?:\/[^/]+){0,2})$/;
+/** The paths of discovery. The group captures what a longer path adds to that of an API version: a resource. */
+const API_PATH = /^\/(?:version|api|apis(?:\/[^/]+)?|(?:api|apis\/[^/]+)\/[^/]+(\/.+)?)$/;
+
+/** What Helm asks for with this path. It reads objects only if the chart calls `lookup`. */
+export function purposeOf(path: string): "discovery" | "lookup" | "other" {
+  const match = API_PATH.exec(path);
+  if (match === null) return "other";
+  return match[1] === undefined ? "discovery" : "lookup";
+}
 
 /**
  * Sends the requests of one run of Helm. Helm asks for the server's version twice, and for a group's resources before each
@@ -29,7 +37,7 @@ export class HelmReads {
     const response =
       this.#responses.get(keyOf(path)) ??
       (await this.#client.raw("GET", url, { headers: { accept }, signal: this.#signal, once: true }));
-    if (DISCOVERY.test(path)) this.#responses.set(keyOf(path), response);
+    if (purposeOf(path) === "discovery") this.#responses.set(keyOf(path), response);
     return response;
   }
 }
