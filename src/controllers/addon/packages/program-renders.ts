@@ -154,7 +154,10 @@ export class ProgramRenders {
       // With `lookup`, the chart reuses the live values, so two renders differ only if one of them has no cluster.
       const fresh =
         looksUp && secrets.length > 0
-          ? ((await this.#withoutCluster(found, options)) ?? { objects: [], hooks: [] })
+          ? ((await this.#withoutCluster(found, { ...options, previous: render.objects })) ?? {
+              objects: [],
+              hooks: [],
+            })
           : render;
       // The renderer has masked what depends on a looked-up Secret or on chance, so no twin is needed to find that.
       const masked = looksUp ? all.filter(isMasked).map(identityOf) : [];
@@ -176,8 +179,8 @@ export class ProgramRenders {
   }
 
   /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */
-  #withoutCluster(found: ValidPackage, { signal }: Term): Promise<Pick<Render, "objects" | "hooks"> | undefined> {
-    return this.#renderer.render(found, {}, signal).catch(ignoreFailedRender);
+  #withoutCluster(found: ValidPackage, { signal, previous }: RenderContext): Promise<Output | undefined> {
+    return this.#renderer.render(found, { previous }, signal).catch(ignoreFailedRender);
   }
 
   async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {
