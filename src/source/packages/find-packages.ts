@@ -9,6 +9,7 @@ import { isTree, type LoadedTree, type PackageFiles } from "../directory/package
 import type { ValuesLayer } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
+import { foldersAbove, pathsBelow } from "./folders.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { readKustomization } from "./kustomization-files.ts";
 import {
@@ -81,13 +82,16 @@ export function findPackages(
   known: ReadonlyMap<string, string> = new Map(),
   edit: DescriptorEditor = (descriptor) => descriptor,
 ): readonly FoundPackage[] {
-  const found: FoundPackage[] = [];
+  const byFolder = new Map<string, FoundPackage>();
   for (const folder of [...new Set([...describedFolders(snapshot), ...known.keys()])].sort()) {
-    if (found.some((outer) => isInFolder(folder, outer.folder))) continue;
+    if (foldersAbove(folder).some((outer) => byFolder.has(outer))) continue;
     const each = packageIn(snapshot, folder, { known, edit });
-    if (each !== undefined) found.push(each);
+    if (each !== undefined) byFolder.set(folder, each);
   }
-  return found.map((each) => withFilesAsInput(withoutTwin(each, found, snapshot), snapshot));
+  const found = [...byFolder.values()];
+  const byName = new Map<string | undefined, readonly FoundPackage[]>();
+  for (const each of found) byName.set(each.name, [...(byName.get(each.name) ?? []), each]);
+  return found.map((each) => withFilesAsInput(withoutTwin(each, { all: found, byName }, snapshot), snapshot));
 }
 
 /**
@@ -291,7 +295,7 @@ function namedFiles(
   if (typeof named !== "string") return [named];
   if (path === undefined) return named;
   const links = snapshot.ignored.flatMap(({ file, reason }) => (reason === REPEATED_LINK ? file : []));
-  const all = [...(snapshot.nested?.keys() ?? []), ...links].filter(
+  const all = [...pathsBelow(snapshot, folder), ...links].filter(
     (each) => isInFolder(each, folder) && !each.endsWith("/"),
   );
   const paths = manifestsBelow(
@@ -342,9 +346,19 @@ function unversioned(realPath: string): string {
   return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }
 
-function withoutTwin(found: FoundPackage, all: readonly FoundPackage[], snapshot: ManifestSnapshot): FoundPackage {
+function withoutTwin(
+  found: FoundPackage,
+  {
+    all,
+    byName,
+  }: {
+    readonly all: readonly FoundPackage[];
+    readonly byName: ReadonlyMap<string | undefined, readonly FoundPackage[]>;
+  },
+  snapshot: ManifestSnapshot,
+): FoundPackage {
   if (found.kind === "invalid") return found;
-  const twin = all.find((other) => other !== found && other.name === found.name);
+  const twin = byName.get(found.name)?.find((other) => other !== found);
   const error =
     twin === undefined
       ? releaseConflict(found, all, snapshot)

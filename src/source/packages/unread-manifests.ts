@@ -6,6 +6,7 @@ import { DESCRIPTOR_FILE, ruleFor } from "../directory/file-rules.ts";
 import { sharedFilesIn } from "../directory/hide-shared.ts";
 import { isTree, type PackageFile, type PackageFiles } from "../directory/package-tree.ts";
 import type { Descriptor } from "./descriptor.ts";
+import { pathsBelow } from "./folders.ts";
 import { readKustomization } from "./kustomization-files.ts";
 import { isKustomizationPath, isNamedBy, isSharedPath } from "./named-paths.ts";
 
@@ -48,12 +49,14 @@ export function describeUnreadManifest(folder: string, path: string, { spec }: D
   return `nothing reads ${folder}/${path}, so it is not applied: ${remedy}, or remove it`;
 }
 
-function scannedManifests({ nested }: ManifestSnapshot, folder: string): readonly string[] {
-  const [prefix, paths] = [`${folder}/`, [] as string[]];
-  for (const [path, { objects, problems }] of nested ?? [])
-    if (path.startsWith(prefix) && (objects.length > 0 || problems.some(({ identity }) => identity !== undefined)))
-      paths.push(path.slice(prefix.length));
-  return paths;
+function scannedManifests(snapshot: ManifestSnapshot, folder: string): readonly string[] {
+  const hasObjects = (path: string): boolean => {
+    const { objects = [], problems = [] } = snapshot.nested?.get(path) ?? {};
+    return objects.length > 0 || problems.some(({ identity }) => identity !== undefined);
+  };
+  return pathsBelow(snapshot, folder)
+    .filter(hasObjects)
+    .map((path) => path.slice(folder.length + 1));
 }
 
 function manifestsOfTree(

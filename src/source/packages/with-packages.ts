@@ -3,7 +3,7 @@ import { inPackage, loadText } from "../../manifest/index.ts";
 import { CLUSTER_SERVICE_LABEL, MODE_LABEL, SYSTEM_NAMESPACES } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../directory/file-rules.ts";
 import type { DescriptorAnnotations, ValidPackage } from "./find-packages.ts";
-import { isInFolder } from "./find-packages.ts";
+import { foldersAbove } from "./folders.ts";
 
 /** The content that replaces a package's files in a snapshot. */
 export interface PackageContent {
@@ -29,7 +29,8 @@ export function renderManifests({ descriptor: { metadata, spec }, files }: Valid
 /** Returns a snapshot in which each package's content replaces the plain manifests in the package's folder. Pure. */
 export function withPackages(snapshot: ManifestSnapshot, packages: readonly PackageContent[]): ManifestSnapshot {
   if (packages.length === 0) return snapshot;
-  const isPlain = (file: string): boolean => !packages.some(({ folder }) => isInFolder(file, folder));
+  const folders = new Set(packages.map(({ folder }) => folder));
+  const isPlain = (file: string): boolean => !foldersAbove(file).some((folder) => folders.has(folder));
   const objects = [
     ...snapshot.objects.filter(({ origin }) => isPlain(origin.file)),
     ...packages.flatMap((each) => each.objects),
