@@ -33,6 +33,8 @@ export class ArtifactSource<T extends Pulled> implements Source {
   readonly #wake: Signal = new Signal();
   /** The artifact that {@link #files} reads. It is replaced only between two scans. */
   #shown: T | undefined;
+  /** The last complete scan. An artifact's files never change. */
+  #scanned: { readonly of: T | undefined; readonly files: ManifestSnapshot } | undefined;
   #last: { readonly key: string; readonly snapshot: ManifestSnapshot } | undefined;
   #watch: { readonly listener: SourceListener; delivered: number } | undefined;
 
@@ -95,7 +97,8 @@ export class ArtifactSource<T extends Pulled> implements Source {
   }
 
   rescan(): void {
-    this.#files.rescan();
+    // A file of an artifact is identified by its digest, so reading it again helps only if that has failed.
+    if (this.#files.needsScan) this.#files.rescan();
     this.#wake.notify();
   }
 
@@ -125,7 +128,9 @@ export class ArtifactSource<T extends Pulled> implements Source {
       const { current, failure } = this.#puller;
       this.#shown = current;
       this.#puller.closeReplaced();
-      const files = await this.#files.scanNow(signal);
+      const known = this.#scanned?.of === current && !this.#files.needsScan ? this.#scanned?.files : undefined;
+      const files = known ?? (await this.#files.scanNow(signal));
+      this.#scanned = { of: current, files };
       const key = JSON.stringify([files.sequence, current?.artifact, failure?.error.message, failure?.rejected]);
       if (key !== this.#last?.key) {
         const sequence = (this.#last?.snapshot.sequence ?? 0) + 1;

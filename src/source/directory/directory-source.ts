@@ -148,6 +148,16 @@ export class DirectorySource implements Source {
     return this.#publish();
   }
 
+  /**
+   * Whether another scan can find something new even if no file has changed: one was requested, or a file is still to be read
+   * or has a problem, which may have ended.
+   */
+  get needsScan(): boolean {
+    const isRequested = this.#mustReread || this.#selected !== this.#wanted;
+    const isPending = this.#ledger.nextDueAt(this.#clock.monotonic()) !== undefined;
+    return this.#snapshot === undefined || isRequested || isPending || hasProblems(this.#snapshot);
+  }
+
   /** @deprecated Use {@link scanNow}. */
   look(signal: AbortSignal): Promise<ManifestSnapshot> {
     return this.scanNow(signal);
@@ -353,6 +363,11 @@ export class DirectorySource implements Source {
     this.#snapshot = withEnvironments(withoutSharedFiles({ ...whole, ...excluded }), this.#available, this.#selected);
     return this.#snapshot;
   }
+}
+
+function hasProblems({ state, problems, nested }: ManifestSnapshot): boolean {
+  const files = [...(nested?.values() ?? [])];
+  return state.kind !== "read" || problems.length > 0 || files.some((file) => file.problems.length > 0);
 }
 
 function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
