@@ -1,10 +1,18 @@
 // Counts what a set costs as its add-ons grow, and while nothing changes. bench/ measures the time.
 import { describe, expect, it, vi } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
-import { descriptor } from "../../src/render/packages.case.ts";
+import { chartOf, descriptor, inFolder, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { type AuditedRequest, eventually } from "../control-plane/index.ts";
 import type { Daemon } from "./addon-fixture/daemon.ts";
-import { configMap, describeWithApiServer, file, reconciled, service, startDaemon } from "./addon-fixture/index.ts";
+import {
+  configMap,
+  crd,
+  describeWithApiServer,
+  file,
+  reconciled,
+  service,
+  startDaemon,
+} from "./addon-fixture/index.ts";
 import { directoryOn } from "./addon-pass-directory.case.ts";
 
 type Layout = "folders" | "packages";
@@ -141,6 +149,30 @@ describeWithApiServer(
 
       await untilIdle(timers);
     });
+
+    it.skipIf(LACKS_PROGRAMS)(
+      "nor has one whose chart asks for an API, and that chart still follows a new CRD",
+      async () => {
+        const asking = configMap("asking", { has: "{{ .Capabilities.APIVersions.Has `example.dev/v1/Sprocket` }}" });
+        const files = { "keelson.yaml": descriptor({ chart: "chart" }, "asking", "default"), ...chartOf(file(asking)) };
+        const options = {
+          files: inFolder("asking", files) as Record<string, string>,
+          render: PROGRAMS,
+          intervalMs: 600_000,
+        };
+        const daemon = await startDaemon(plane(), { set: "asking", ...options });
+        const timers = followTimers(daemon);
+        const answer = async () =>
+          (await plane().kubectl("get", "configmap", "asking", "-o=jsonpath={.data.has}")).stdout;
+        await daemon.converged();
+        await untilIdle(timers);
+        expect(await answer()).toBe("false");
+
+        await plane().kubectl("create", "-f", "-", { input: JSON.stringify(crd("sprocket", { v1: {} })) });
+
+        await eventually("the chart is rendered again", async () => (await answer()) === "true", { timeoutMs: 45_000 });
+      },
+    );
   },
   { auditLog: true },
 );

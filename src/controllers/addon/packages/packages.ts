@@ -35,6 +35,8 @@ import { activeRender, lastRender, loadRender } from "./stored-render.ts";
 
 /** How often the leader checks whether APIs were added, a back-off has ended or a hook has become slow. Needs no request. */
 const CHECK_MS = 2_000;
+/** How often it looks at APIs that have stopped changing. A change of a CRD or an APIService wakes the loop sooner. */
+const SETTLED_APIS_MS = 60_000;
 /** How often it checks whether the objects that a hook waits for are applied. */
 const WAIT_MS = 200;
 /** The check interval when idle. Short enough to warn about an expiring certificate. */
@@ -59,6 +61,8 @@ export class Packages {
   #jobs: ReadonlyMap<string, HookJob> = new Map();
   #apis: Digest = "unknown";
   #pollAt = 0;
+  /** Whether the APIs may have changed since the last poll, or were still changing then. */
+  #isPollDue = false;
   /** Whether a hook has waited for objects or files in the last {@link run}. */
   #isWaiting = false;
   /** The packages whose stored render has the marks of a plan. */
@@ -170,10 +174,13 @@ export class Packages {
   /** Milliseconds after which {@link run} must be called again even if nothing changes. */
   get againInMs(): number | undefined {
     if (this.isEmpty) return this.managers.againInMs;
-    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (this.#ports.followsApis && this.readsCluster);
+    const { followsApis, intervalMs = SETTLED_APIS_MS } = this.#ports;
+    const follows = followsApis && this.readsCluster;
+    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (follows && this.#isPollDue);
     const times = [
       this.#isWaiting ? WAIT_MS : undefined,
       polls ? CHECK_MS : IDLE_MS,
+      follows ? Math.max(CHECK_MS, Math.min(intervalMs, SETTLED_APIS_MS)) : undefined,
       this.#files.settlesInMs,
       this.#steps.retriesInMs,
       this.managers.againInMs,
@@ -249,16 +256,12 @@ export class Packages {
 
   /** Starts the tasks in the background, continues the stored attempts, and does the upkeep that is due. */
   run(tasks: readonly Task[], term: Term): void {
-    const { view, clock, followsApis, isSinglePass } = this.#ports;
+    const { view, followsApis, isSinglePass } = this.#ports;
     this.#steps.review();
     this.#isWaiting = false;
     this.managers.follow(term);
     if (this.isEmpty || !isUsable(view.situation)) return;
-    if (followsApis && !isSinglePass && clock.monotonic() >= this.#pollAt && this.readsCluster) {
-      this.#pollAt = clock.monotonic() + CHECK_MS / 2;
-      // The engine reports an API server that does not respond.
-      this.#poll(term).catch(() => {});
-    }
+    if (followsApis && !isSinglePass && this.readsCluster) this.#pollIfDue(term);
     const byName = new Map(tasks.map((task) => [task.addon, task]));
     const due = new Map(this.#all.map((subject) => [subject.name, this.#stepsOf(subject, byName.get(subject.name))]));
     // A render's error stays through a pause or a wait, until the files change.
@@ -330,6 +333,20 @@ export class Packages {
     const render = await loadRender(stored, view.bodies, term.signal);
     const marked = render && (await (await this.#renders.programs()).withGeneratedFields(render, found, term));
     view.bodies.add([...(marked?.hooks ?? []), ...(stored.id === addon.next ? (marked?.objects ?? []) : [])]);
+  }
+
+  /** Polls in the background, at most once a second. Wakes the loop if another poll must follow. */
+  #pollIfDue(term: Term): void {
+    const { clock, onChange } = this.#ports;
+    this.#isPollDue = clock.monotonic() < this.#pollAt;
+    if (this.#isPollDue) return;
+    this.#pollAt = clock.monotonic() + CHECK_MS / 2;
+    const again = (): void => {
+      this.#isPollDue = true;
+      if (!term.signal.aborted) onChange();
+    };
+    // The engine reports an API server that does not respond.
+    this.#poll(term).then(() => this.#capabilities.settled === undefined && again(), again);
   }
 
   async #poll(term: Term): Promise<void> {
