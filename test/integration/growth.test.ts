@@ -7,8 +7,10 @@ import type { Daemon } from "./addon-fixture/daemon.ts";
 import {
   configMap,
   crd,
+  deployment,
   describeWithApiServer,
   file,
+  object,
   reconciled,
   service,
   startDaemon,
@@ -139,6 +141,13 @@ describeWithApiServer(
 
     it("an apply that changes nothing reads each kind once for each of its two labels", async () => {
       expect(await readsOfUnchanged("unchanged", service("unchanged"))).toEqual(["list", "list"]);
+    });
+
+    it("and it watches nothing, although the Pods of a StatefulSet are checked", async () => {
+      const { spec } = deployment("stateful");
+      const stateful = object("apps/v1", "StatefulSet", "stateful", { spec: { ...(spec as object), replicas: 0 } });
+
+      expect(await readsOfUnchanged("stateful", stateful)).toEqual(["list", "list"]);
     });
 
     it("an idle leader with an entry for its node has no timer of less than ten seconds", async () => {

@@ -214,7 +214,8 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     isImported ? await readOwn(client, parts.names.controlConfigMap, signal) : opened.control,
   );
   await renderNow(opened, execution);
-  await watchIfWaiting(opened, execution);
+  let isWatching = mayWait(parts, options);
+  if (isWatching) await watch(opened, execution);
   const planned = parts.engine.plan();
   parts.engine.lead(signal);
   const idle = {
@@ -226,7 +227,14 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
   };
   const isIdle = untilIdle(loop, term, { ...idle, applied: () => countApplied(changes) });
   const progress = onProgress && setInterval(() => onProgress(loop.status().addons ?? []), progressEveryMs);
-  await loop.run(term, signal, isIdle).finally(async () => {
+  const isDone = async (): Promise<boolean> => {
+    if (await isIdle()) return true;
+    if (isWatching || !parts.health.isUsed) return false;
+    isWatching = true;
+    await watch(opened, execution);
+    return false;
+  };
+  await loop.run(term, signal, isDone).finally(async () => {
     clearInterval(progress);
     // After Ctrl-C, store how far the run got. Otherwise `wait` and `rollback` would rely on an outdated status.
     if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) });
@@ -256,16 +264,18 @@ async function renderNow({ loop, parts }: OpenLoop, { ports: { client, clock }, 
 }
 
 /**
- * Starts watches if this run may have to wait, for example for a hook or a dependency. A run that never waits only lists
- * the objects, which is faster than watching them.
+ * Whether this run may have to wait, for example for a hook or a dependency. A run that never waits only lists the objects,
+ * which is faster than watching them. If it has nothing to write, its first iteration shows whether a health check waits.
  */
-async function watchIfWaiting({ loop, parts }: OpenLoop, { ports, options, signal }: Execution): Promise<void> {
-  const { engine, packages, health, cycle, names } = parts;
+function mayWait({ engine, packages, health, cycle }: OpenLoop["parts"], { waitMs }: ApplyPassOptions): boolean {
   const hasHooks = [...cycle.state.addons.keys()].some((name) =>
     ["hooks", "taking-over"].includes(cycle.choiceOf(name)?.reason.kind ?? ""),
   );
-  const mayWait = packages.isBusy || hasHooks || health.isUsed;
-  if (options.waitMs === undefined && !mayWait) return;
+  return waitMs !== undefined || packages.isBusy || hasHooks || (health.isUsed && engine.plan().steps.length > 0);
+}
+
+async function watch({ loop, parts }: OpenLoop, { ports, signal }: Execution): Promise<void> {
+  const { engine, names } = parts;
   const onControl: Parameters<typeof watchControl>[1]["onControl"] = (own) =>
     void loop.onControl(parseControl(own)).catch((error: unknown) => {
       if (!isAborted(error))
