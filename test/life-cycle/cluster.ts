@@ -99,6 +99,7 @@ export class Cluster {
   /** The name of the source, and its faults that hide no known object. All nodes have the same. */
   source = "first";
   suspects: readonly string[] = [];
+  exclusion: string | undefined;
   /** Every directory so far, and the index of the one that each node has. */
   releases: Directory[] = [{}];
   has: Record<string, number> = { n1: 0, n2: 0, n3: 0 };
@@ -128,9 +129,10 @@ export class Cluster {
 
   situation({ isSettled, areOverdue, isRevisionOpen }: Timers = CALM): core.Situation {
     const { state, control, live, nodes, apis } = this;
-    const { source, suspects } = this;
+    const { source, suspects, exclusion } = this;
     const reading = read(this.directoryOf(this.leader));
-    const files = { ...reading, content: `${source} ${suspects} ${reading.content}`, source, suspects };
+    const content = `${source} ${suspects} ${exclusion} ${reading.content}`;
+    const files = { ...reading, content, source, suspects, exclusion };
     const situation: core.Situation = {
       state,
       requests: control,

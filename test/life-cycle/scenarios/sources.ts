@@ -33,6 +33,17 @@ export const SOURCE_SCENARIOS: Record<string, Scenario> = {
     stage.expect(!stage.contentOf(cm), "the confirmed object stays");
   },
 
+  "new ignore patterns hold the removals up to them": (stage) => {
+    const { cm, spare } = stage.keys;
+    stage.install(plain({ [cm]: "1", [spare]: "1" }));
+    stage.cluster.exclusion = `patterns ${stage.cluster.clock}`;
+    stage.install(plain({ [spare]: "1" }));
+    stage.add({});
+    stage.expect(stage.contentOf(cm) && !stage.contentOf(spare), stage.snapshot([cm, spare]));
+    stage.confirm();
+    stage.expect(!stage.contentOf(cm), "the confirmed object stays");
+  },
+
   "the files after an empty source are doubted, unless they are the accepted ones": (stage) => {
     const { cm, spare } = stage.keys;
     const both = plain({ [cm]: "1", [spare]: "1" });
