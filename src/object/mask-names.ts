@@ -11,8 +11,14 @@ const LOCATION_KEY = /(?:^| )(?:url|uri|registry|server|endpoint|address|addr|do
 /** Captures the scheme, host and port of an address that has no user, path or query. */
 const ORIGIN = /^([a-z][a-z0-9+]*:\/\/)?((?:[a-z0-9-]+\.)*[a-z0-9-]+)\.?(:\d{1,5})?\/?$/;
 const IP_ADDRESS = /^\d{1,3}(?:\.\d{1,3}){3}$/;
-/** A part of a host name that may be a token: it is long, and mixes letters with digits. */
-const RANDOM_LABEL = /(?<![a-z0-9])(?=[a-z]*\d)(?=\d*[a-z])[a-z0-9]{16}/;
+/** A part of a host name that may be a token: it is long and mixes letters with digits, or is longer than a word. */
+const RANDOM_LABEL = /(?<![a-z0-9])(?=[a-z]*\d)(?=\d*[a-z])[a-z0-9]{16}|[a-z0-9]{24}/;
+/** The usual last parts of a host name, apart from country codes. Not all top-level domains: many are ordinary words. */
+const LAST_LABELS: ReadonlySet<string> = new Set([
+  ...["com", "net", "org", "edu", "gov", "mil", "int", "info", "biz", "app", "dev", "cloud", "tech", "xyz", "aws"],
+  ...["arpa", "example", "internal", "invalid", "local", "localdomain", "localhost", "test"],
+  ...["consul", "corp", "home", "intranet", "lan", "svc"],
+]);
 
 /** Whether a name says that its value is a credential. */
 export function isCredentialName(name: string): boolean {
@@ -31,8 +37,11 @@ export function isHostSetting(key: string, value: string): boolean {
   const isHost = (text: string): boolean => {
     const [, scheme, host, port] = ORIGIN.exec(text) ?? [];
     if (host === undefined || RANDOM_LABEL.test(host)) return false;
-    if (host.includes(".")) return IP_ADDRESS.test(host) || /\.[a-z]{2,16}$/.test(host);
-    return scheme !== undefined || port !== undefined || HOST_KEY.test(words);
+    const isAddress = scheme !== undefined || port !== undefined;
+    if (!host.includes(".")) return isAddress || HOST_KEY.test(words);
+    const last = /\.([a-z]{2,16})$/.exec(host)?.[1];
+    if (last === undefined) return IP_ADDRESS.test(host);
+    return isAddress || last.length === 2 || LAST_LABELS.has(last);
   };
   return (HOST_KEY.test(words) || LOCATION_KEY.test(words)) && value.trim().split(/,\s*/).every(isHost);
 }
