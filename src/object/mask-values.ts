@@ -13,6 +13,7 @@ import {
   secretFormsOf,
   URL_PASSWORD,
 } from "./mask-secret-texts.ts";
+import { isCredentialField, maskSettings, settingValuesIn } from "./mask-settings.ts";
 import { maskText, type Span, withoutSpans } from "./mask-text.ts";
 import { leavesOf } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
@@ -22,6 +23,8 @@ const MAX_REMEMBERED = 1_000;
 const WORD_CHARACTER = /[A-Za-z0-9]/;
 /** Matches the path of an environment variable's value, and captures the variable's name. */
 const VARIABLE_PATH = /\benv\[name=([^\]]+)\]\.value$/;
+/** Matches a step of a path, and captures its key, plain or quoted. The step to a list item has none. */
+const PATH_STEP = /\["((?:[^"\\]|\\.)*)"\]|\[[^\]]*\]|([^.[]+)/g;
 
 /** A changed field. An absent side means that the field was added or removed. */
 interface Change {
@@ -32,6 +35,12 @@ interface Change {
 
 /** What is masked in a value: each secret value, each text that has one, or all of its texts. */
 type Extent = "matches" | "texts" | "all";
+
+/** Where a value is, and what a change has replaced by it. */
+interface Place {
+  readonly keys: readonly string[];
+  readonly earlier?: unknown;
+}
 
 /** Texts to search for, by their first {@link MIN_LENGTH} characters. */
 type Index = ReadonlyMap<string, readonly string[]>;
@@ -102,7 +111,7 @@ export class SecretMask {
   /** Masks an object. Its name and namespace stay visible. */
   object(object: KubeObject): KubeObject {
     const { apiVersion, kind, metadata } = object;
-    const masked = this.#masked(maskSecret(object), "texts") as KubeObject;
+    const masked = this.#masked(maskSecret(object), "texts", { keys: [] }) as KubeObject;
     const identity = { name: metadata.name, ...(metadata.namespace && { namespace: metadata.namespace }) };
     return { ...masked, apiVersion, kind, metadata: { ...masked.metadata, ...identity } } as KubeObject;
   }
@@ -112,7 +121,9 @@ export class SecretMask {
     return changes.map((change) => {
       const { before, after } = change;
       const extent = this.#extentOf(change);
-      const [was, is] = [before, after].map((side) => this.#masked(side, extent));
+      const keys = [...change.path.matchAll(PATH_STEP)].flatMap(([, quoted, plain]) => quoted ?? plain ?? []);
+      const was = this.#masked(before, extent, { keys });
+      const is = this.#masked(after, extent, { keys, earlier: before });
       const looksEqual = typeof is === "string" && is === was && before !== after;
       return {
         ...change,
@@ -145,26 +156,31 @@ export class SecretMask {
       .sort();
   }
 
-  #masked(value: unknown, extent: Extent): unknown {
-    if (Array.isArray(value)) return value.map((item) => this.#masked(item, extent));
+  #masked(value: unknown, extent: Extent, { keys, earlier }: Place): unknown {
+    if (Array.isArray(value))
+      return value.map((item, at) =>
+        this.#masked(item, extent, { keys, earlier: Array.isArray(earlier) ? earlier[at] : undefined }),
+      );
     if (isJsonObject(value)) {
       const isCredential = typeof value.name === "string" && isCredentialName(value.name);
       return Object.fromEntries(
         Object.entries(value).map(([key, part]) => [
           key,
-          this.#masked(part, isCredential && key === "value" ? "all" : extent),
+          this.#masked(part, isCredential && key === "value" ? "all" : extent, { keys: [...keys.slice(-1), key] }),
         ]),
       );
     }
     if (typeof value === "number" && this.reveals(value)) return MASK;
     if (typeof value !== "string" || value === "" || value === `${MASK} (changed)` || value === `${MASK} (generated)`)
       return value;
-    if (extent === "all") return MASK;
+    if (extent === "all" || isCredentialField(keys, value)) return MASK;
     const matches = this.#wordsIn(value);
-    if (matches.length === 0) return value.replace(URL_PASSWORD, MASK);
+    if (matches.length === 0)
+      return maskSettings(value, typeof earlier === "string" ? earlier : "").replace(URL_PASSWORD, MASK);
     if (extent === "texts") return MASK;
     // A file with one secret value may have others, which are in no Secret.
-    return withoutSpans(value, [...matches, ...credentialSpansIn(value)]).replace(URL_PASSWORD, MASK);
+    const spans = [...matches, ...credentialSpansIn(value), ...settingValuesIn(value)];
+    return withoutSpans(value, spans).replace(URL_PASSWORD, MASK);
   }
 
   /** Extends each match to whole words, because a password may be the previous one plus a digit. */
