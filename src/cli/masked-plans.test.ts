@@ -74,6 +74,26 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
     for (const { out } of [...outputs, await run("show 3 -o json")]) expect(out).not.toContain("canary");
   });
 
+  it("masks only the generated fields of a new object", async () => {
+    const { root, json } = await cluster();
+    const data = "{log: info, a.key: {{ randAlpha 12 | quote }} }";
+    const pod =
+      "{metadata: {labels: {a: a}}, spec: {containers: [{name: c, image: open, args: [{{ randAlpha 12 | quote }}]}]}}";
+    const template = [
+      `{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, data: ${data} }`,
+      `{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, spec: {selector: {matchLabels: {a: a}}, template: ${pod}}}`,
+    ];
+    writeFiles(root, chart(template.join("\n---\n"), {}));
+
+    const { steps } = await json("plan DIR app");
+
+    const fields = steps.flatMap(({ diff }: { diff: readonly object[] }) => diff);
+    expect(fields).toContainEqual({ path: "data", after: { log: "info", "a.key": "*** (generated)" } });
+    expect(fields.find(({ path }: { path: string }) => path === "spec").after.template.spec.containers).toMatchObject([
+      { image: "open", args: "*** (generated)" },
+    ]);
+  });
+
   it("says why all of its values are masked, also if only the running version is the cause", async () => {
     const { root, run, apply, create } = await cluster();
     const secret = { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, stringData: { v: "hidden" } };

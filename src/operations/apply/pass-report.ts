@@ -30,6 +30,8 @@ import {
   compareRefs,
   type Digest,
   describeRef,
+  formatPath,
+  isJsonObject,
   isSecret,
   type KubeObject,
   parseRefKey,
@@ -220,17 +222,25 @@ export function maskGenerated(step: Step, diff: StepReport["diff"]): StepReport[
   const fields = ("desired" in step ? step.desired.manifest.generated?.fields : undefined) ?? [];
   // Remove list item keys such as `[name=dns]` before comparing paths, because server-side defaults can change those keys.
   const general = (path: string): string => `${path.replace(/\[[^"\]][^\]]*\]/g, "").replaceAll("[", ".[")}.`;
-  const overlaps = (path: string): boolean =>
-    fields.map(general).some((field) => field.startsWith(path) || path.startsWith(field));
-  return diff.map((change) =>
-    overlaps(general(change.path))
-      ? {
-          path: change.path,
-          ...(change.before === undefined ? {} : { before: "***" }),
-          ...(change.after === undefined ? {} : { after: "*** (generated)" }),
-        }
-      : change,
-  );
+  const generated = fields.map(general);
+  // A new object's diff has whole maps, of which only some entries are generated.
+  const hide = (value: unknown, path: string, mask: string): unknown => {
+    if (generated.some((field) => path.startsWith(field))) return mask;
+    if (!generated.some((field) => field.startsWith(path))) return value;
+    if (Array.isArray(value)) return value.map((item) => hide(item, path, mask));
+    if (!isJsonObject(value)) return mask;
+    return Object.fromEntries(
+      Object.entries(value).map(([key, part]) => {
+        const name = general(formatPath([key])).replace(/^\./, "");
+        return [key, hide(part, path + name, mask)];
+      }),
+    );
+  };
+  return diff.map((change) => ({
+    ...change,
+    ...(change.before !== undefined && { before: hide(change.before, general(change.path), "***") }),
+    ...(change.after !== undefined && { after: hide(change.after, general(change.path), "*** (generated)") }),
+  }));
 }
 
 function actionOf(step: Step): StepAction {
