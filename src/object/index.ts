@@ -123,6 +123,7 @@ export {
   refKey,
   refOf,
 } from "./ref.ts";
+export { replaceParentPatches } from "./replace-parent.ts";
 export type {
   Digest,
   GroupKind,

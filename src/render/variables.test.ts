@@ -9,7 +9,6 @@ import {
   type PackageWithValues,
   substituteText,
   type ValidPackage,
-  variablesIn,
   withClusterValues,
 } from "../source/index.ts";
 import { Renderer } from "./index.ts";
@@ -109,10 +108,6 @@ describe("a variable", () => {
 
   it("counts a negative length from the end, and lengths in bytes", () => {
     expect(substituteText("${A:1:-1} ${A:3:-2} ${#B}", { A: "abcd", B: "é" })).toBe("bc  2");
-  });
-
-  it("is listed once, also from defaults and beside invalid text", () => {
-    expect(variablesIn("$A $${B} ${C:=${D}} ${x[0]} ${#E} ${C}")).toEqual(["C", "D", "E"]);
   });
 });
 

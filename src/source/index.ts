@@ -94,5 +94,5 @@ export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-f
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";
 export { renderedPaths, variablesOf } from "./variables/package-variables.ts";
 export { type ScalarPath, substituteObject } from "./variables/substitute-object.ts";
-export { substituteText, type Variables, variablesIn } from "./variables/substitute-text.ts";
+export { substituteText, type Variables } from "./variables/substitute-text.ts";
 export { overrideDirectories, TOGETHER_WITHIN_MS, withOverrides } from "./with-overrides.ts";

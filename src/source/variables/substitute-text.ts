@@ -40,13 +40,6 @@ export function substituteText(
   );
 }
 
-/** The names of the variables that a text uses, also those with a default. Skips what is no valid expression. */
-export function variablesIn(text: string): readonly string[] {
-  const namesOf = (part: Part): readonly string[] =>
-    typeof part === "string" ? [] : [part.name, ...part.operands.flatMap(namesOf)];
-  return [...new Set(parseVariables(text, true).flatMap(namesOf))];
-}
-
 function reject(name: string): never {
   throw new KeelsonError("InvalidTemplate", `the variable ${name} is not defined`);
 }
