@@ -20,6 +20,7 @@ export { type CheckContext, checkValues, type LapsedValue, type ValuesCheck } fr
 export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
+export { unmatchedEntries } from "./patches.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
 export type { RenderSettings } from "./workspace.ts";

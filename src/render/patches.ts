@@ -83,6 +83,11 @@ export async function applyPatches(
   };
 }
 
+/** The entries that a render's warnings say match nothing, such as `patches[0]` and `images[1]`. */
+export function unmatchedEntries(warnings: readonly string[]): readonly string[] {
+  return warnings.flatMap((text) => /^spec\.((?:patches|images)\[\d+\]) matches no /.exec(text)?.[1] ?? []);
+}
+
 /**
  * Warns about `images` entries that match no image. `objects` has the objects from before and after patching. A name that
  * is a regular expression is not checked.

@@ -223,7 +223,11 @@ describeWithControlPlane("keelson import", (plane) => {
       { kind: "ConfigMap", name: "v" },
     ];
     const labels = { "kustomize.toolkit.fluxcd.io/name": "all", "kustomize.toolkit.fluxcd.io/namespace": "flux" };
-    const rendering = { postRenderers: [{ kustomize }], commonMetadata: { labels: { team: "x" } } };
+    const idle = { patches: [{ target: { kind: "Job" }, patch }], images: [{ name: "absent", newTag: "2" }] };
+    const rendering = {
+      postRenderers: [{ kustomize }, { kustomize: idle }],
+      commonMetadata: { labels: { team: "x" } },
+    };
     const dependsOn = [{ name: long }, { name: "stays" }];
     await put("HelmRelease", { name: "app", labels }, { spec: { chart, values, valuesFrom, dependsOn, ...rendering } });
     const withFiles = { spec: { ...chart.spec, valuesFiles: ["large.yaml"] } };
@@ -247,6 +251,7 @@ describeWithControlPlane("keelson import", (plane) => {
       { kind: "Secret", name: "app-secret-values" },
     ]);
     expect(out).not.toContain("next upgrade");
+    expect(out).toContain("its post-renderers' patches[1], images[1] match nothing");
     expect(out).toContain("it depends on flux/stays, which is no package");
     expect(out).toMatch(/patch helmrelease app .*"suspend":true.*keelson apply.*delete helmrelease app /s);
     // A further patch is applied, and those of the post-renderer are still not repeated.

@@ -20,15 +20,18 @@ export interface Parts {
   readonly chart: FoundChart;
   /** See `spec.integers`. */
   readonly integers?: readonly string[];
+  /** The entries of `patches` and `images` to leave out, as `unmatchedEntries` names them. */
+  readonly without?: readonly string[];
 }
 
 /** The package of a release. */
-export function draftOf({ installed, chart, integers }: Parts): Draft {
+export function draftOf({ installed, chart, integers, without = [] }: Parts): Draft {
   const { name, namespace, values, declared } = installed;
   const valuesFiles = [
     ...(isEmpty(chart.defaults) ? [] : [valuesFile("defaults.yaml", chart.defaults)]),
     valuesFile("values.yaml", values.plain),
   ];
+  const open = declared.spec.patches?.filter((patch) => !hasSecret(patch, installed));
   const spec = {
     chart: chart.archive.path,
     releaseName: name,
@@ -37,7 +40,8 @@ export function draftOf({ installed, chart, integers }: Parts): Draft {
     values: values.overriding,
     integers,
     ...declared.spec,
-    patches: declared.spec.patches?.filter((patch) => !hasSecret(patch, installed)),
+    patches: open?.filter((_, at) => !without.includes(`patches[${at}]`)),
+    images: declared.spec.images?.filter((_, at) => !without.includes(`images[${at}]`)),
   };
   const annotations = { [ORIGIN_ANNOTATION]: chart.origin };
   return { namespace, annotations, spec, files: [chart.archive, ...valuesFiles], secretValues: values.secret };

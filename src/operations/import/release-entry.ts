@@ -2,7 +2,8 @@
 
 import { join } from "node:path";
 import { isAborted, isKeelsonError } from "../../errors/index.ts";
-import { isJsonObject, type KubeObject } from "../../object/index.ts";
+import { equalJson, isJsonObject, type KubeObject } from "../../object/index.ts";
+import { unmatchedEntries } from "../../render/index.ts";
 import { type FoundPackage, releaseNameOf, type ValidPackage } from "../../source/index.ts";
 import { describeOwn } from "./applications/left-out.ts";
 import { argoInRelease, deletionsOf } from "./applications/own-objects.ts";
@@ -12,7 +13,7 @@ import { type Context, type Entry, failed, idOfRelease, inNamespace, planPackage
 import { type Installed, readInstalled } from "./installed.ts";
 import { chooseIntegers } from "./integers.ts";
 import { linksOf, type Nesting, readNesting } from "./nested.ts";
-import { type Comparison, compare, draftOf, omittedPatches, requireOpenDefaults } from "./package.ts";
+import { type Comparison, compare, draftOf, omittedPatches, type Parts, requireOpenDefaults } from "./package.ts";
 import { idOf, type ListedRelease, type ReleaseName } from "./releases.ts";
 import type { ImportedRelease } from "./report.ts";
 import type { Copy, UnitInputs } from "./unit.ts";
@@ -121,14 +122,31 @@ async function packaged(installed: Installed, { hasTwin, sops }: Surroundings, c
   const folder = join(context.settings.addonPath, name);
   const chart = await findChart(revision, declared, { ...context.search, folder });
   requireOpenDefaults({ installed, chart });
+  const compareParts = (parts: Parts): Promise<Comparison> =>
+    compare(installed, filesOf(draftOf(parts), { name }), opening);
   const { integers, ...compared } = await chooseIntegers(values, (each) =>
-    compare(installed, filesOf(draftOf({ installed, chart, integers: each }), { name }), opening),
+    compareParts({ installed, chart, integers: each }),
   );
+  const without = await idleEntries(compared, (each) => compareParts({ installed, chart, integers, without: each }));
   // A values file cannot win over `valuesFrom`, so such values need a reference of their own.
   const options = { name, objects, mayEncrypt: !values.isSecretOverriding };
-  const { planned, ...rest } = await planPackage(draftOf({ installed, chart, integers }), options, context);
+  const draft = draftOf({ installed, chart, integers, without });
+  const { planned, notes, ...rest } = await planPackage(draft, options, context);
   const differences = [...omittedPatches(installed), ...compared.differences];
-  return { ...compared, ...rest, differences, packages: [planned] };
+  const idle =
+    without.length === 0 ? [] : [`its post-renderers' ${without.join(", ")} match nothing, and are left out`];
+  return { ...compared, ...rest, notes: [...notes, ...idle], differences, packages: [planned] };
+}
+
+/** Flux accepts a patch or an image that matches nothing, and `keelson lint` does not. A part of such a patch may match. */
+async function idleEntries(
+  { next }: Comparison,
+  compareWithout: (entries: readonly string[]) => Promise<Comparison>,
+): Promise<readonly string[]> {
+  const entries = next?.kind === "renders" ? [...new Set(unmatchedEntries(next.warnings))] : [];
+  if (next?.kind !== "renders" || entries.length === 0) return [];
+  const { next: other } = await compareWithout(entries);
+  return other?.kind === "renders" && equalJson(other.changes, next.changes) ? entries : [];
 }
 
 function withPatches(installed: Installed, added: Nesting["patches"]): Installed {

@@ -20,6 +20,7 @@ export type NextUpgrade =
       readonly changes: readonly string[];
       /** Helm 4 can keep one more newline at the end of a `|+` block than Helm 3. */
       readonly isOnlyNewlines: boolean;
+      readonly warnings: readonly string[];
     };
 
 type Output = Pick<Render, "objects" | "hooks">;
@@ -45,7 +46,7 @@ export async function nextUpgrade(
     const changes = all.filter((change) => !generated.some((each) => explains(each, change)));
     const beyondNewlines = changesBetween(released, next, (text) => text.replace(/(?<!\n)\n+$/, ""));
     const isOnlyNewlines = changes.length > 0 && !changes.some((change) => beyondNewlines.includes(change));
-    return { kind: "renders", changes, isOnlyNewlines };
+    return { kind: "renders", changes, isOnlyNewlines, warnings: next.warnings ?? [] };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     return { kind: "fails", message: error.message };
