@@ -36,6 +36,37 @@ describe.skipIf(LACKS_PROGRAMS)("a value without effect", { timeout: 120_000 }, 
     expect(out).not.toContain("7731");
   });
 
+  it("is found in the values.yaml of the user's umbrella chart, but not in a published chart's", async () => {
+    const umbrella = (values: string, more = "", files: Files = {}): Files => ({
+      "chart/Chart.yaml": `apiVersion: v2\nname: top\nversion: 1.0.0\ndependencies: [{name: tiny, version: 1.0.0}]\n${more}`,
+      "chart/values.yaml": values,
+      "chart/charts/tiny-1.0.0.tgz": archiveOf(
+        chart("{{ .Values.replicaCount }}{{ .Values.read }}", "replicaCount: 1"),
+      ),
+      ...files,
+    });
+    const values = "tiny:\n  read: 1\n  replicas: 5\nstray: 1\n";
+    const template = { "chart/templates/own.yaml": configMap("own") };
+    const packageOf = (name: string, files: Files, path = "chart", annotations = ""): Files =>
+      inFolder(name, {
+        ...files,
+        "keelson.yaml": `apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: ${name}, namespace: ${name}, annotations: {${annotations}}}\nspec: {chart: ${path}}\n`,
+      });
+    const { run } = checkout({
+      ...packageOf("anchor", umbrella("shared: &a 1\ntiny: {read: *a}\n")),
+      ...packageOf("archive", { "top.tgz": archiveOf(umbrella(values, "", template)) }, "top.tgz"),
+      ...packageOf("downloaded", umbrella(values), "chart", "source.keelson.dev/chart: oci://example.com/top"),
+      ...packageOf("folder", umbrella(values)),
+      ...packageOf("published", umbrella(values, "home: https://example.com", template)),
+    });
+
+    expect(JSON.parse((await run("lint DIR -o json")).out).warnings).toMatchObject([
+      { file: "archive/top.tgz/values.yaml", line: 3, keys: ["tiny.replicas"] },
+      { file: "folder/chart/values.yaml", line: 3, message: expect.stringContaining("mean tiny.replicaCount?") },
+      { file: "folder/chart/values.yaml", line: 4, keys: ["stray"] },
+    ]);
+  });
+
   it("is named by its line in the descriptor, unless the annotation lists it", async () => {
     const values =
       "values:\n    a: {b: 1}\n    c.d: 1\n    e.f: 1\n    ab: 1\n    many: {a: 1, b: 1, c: 1, d: 1, e: 1}";

@@ -21,12 +21,7 @@ import { type ListedVersion, versionsInIndex } from "./chart-index.ts";
 import { splitOciChart, versionsInRegistry } from "./chart-registry.ts";
 import { newestOf } from "./chart-versions.ts";
 
-/**
- * The annotation for the URL that a chart was downloaded from: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. The
- * key starts with `source.keelson.dev/`, because older Keelson releases reject unknown annotations that start with
- * `keelson.dev/`.
- */
-export const ORIGIN_ANNOTATION = "source.keelson.dev/chart";
+export { ORIGIN_ANNOTATION } from "../../render/index.ts";
 
 /** Fields of a chart's Chart.yaml. */
 export interface ChartMetadata extends ChartVersion {

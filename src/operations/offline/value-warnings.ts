@@ -58,7 +58,7 @@ export async function valueWarnings(
     try {
       const check = checks.get(key) ?? (await checkValues(found, settings, { ...context, lacksValues: isPartial }));
       checks.set(key, check);
-      outcomes.push({ ...each, ...check, places: placesOf(each) });
+      outcomes.push({ ...each, ...check, places: placesOf(each, check) });
     } catch (error) {
       if (isAborted(error)) throw error;
       // After a KeelsonError the package's own render fails too, and reports it. No other failure may change the exit code.
@@ -76,11 +76,11 @@ export async function valueWarnings(
   return [...warnings, ...failures];
 }
 
-function placesOf({ found, files }: CheckedPackage): Outcome["places"] {
+function placesOf({ found, files }: CheckedPackage, { inChart = [] }: ValuesCheck): Outcome["places"] {
   const own = `${found.folder}/${DESCRIPTOR_FILE}`;
   const descriptor = parseDescriptor(files.nested?.get(own)?.bytes ?? "");
   return new Map(
-    sourcedValues(found).map(({ keys, file, line }) => {
+    [...inChart, ...sourcedValues(found)].map(({ keys, file, line }) => {
       const isInline = file === own && descriptor.kind === "valid";
       return [formatPath(keys), { file, line: isInline ? descriptor.lineOf(["spec", "values", ...keys]) : line }];
     }),

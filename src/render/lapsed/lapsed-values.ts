@@ -1,10 +1,12 @@
 // Finds the values of a package that have no effect on its chart, as after the chart has renamed a key.
 
+import { posix } from "node:path";
 import { formatPath, type JsonObject } from "../../object/index.ts";
 import {
   chartValues,
   confidentialValues,
   IGNORE_VALUES_ANNOTATION,
+  mergeValues,
   parseTargetPath,
   type ValidPackage,
   valueLeaves,
@@ -13,6 +15,7 @@ import {
 import { GENERATORS } from "../chart-text.ts";
 import { inMemory } from "../decrypted.ts";
 import { type ChartContext, loadChart } from "../helm.ts";
+import { umbrellaFiles } from "../umbrella-chart.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "../workspace.ts";
 import { type ChartKeys, chartKeys, isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
 import { hiddenReads, type Sources } from "./hidden-reads.ts";
@@ -20,6 +23,7 @@ import { bisect, unshownKeys } from "./search.ts";
 import { similarKey } from "./similar-key.ts";
 import { actionsOf } from "./template-actions.ts";
 import { type TrialChart, Trials } from "./trials.ts";
+import { umbrellaValues } from "./umbrella-values.ts";
 import { hasWord } from "./value-reads.ts";
 
 /** A value without effect. A list counts as one value. */
@@ -37,6 +41,8 @@ export interface ValuesCheck {
   readonly used: readonly Keys[];
   /** The keys that were left when the limit of renders was reached. */
   readonly unchecked: readonly Keys[];
+  /** Where the user's umbrella chart sets values. */
+  readonly inChart?: readonly { readonly keys: Keys; readonly file: string; readonly line: number }[];
 }
 
 /** The cluster for which values are checked. */
@@ -61,17 +67,23 @@ export async function checkValues(
 ): Promise<ValuesCheck> {
   const { chart } = found.descriptor.spec;
   const own = { tree: new Map(), ...found };
-  const values = chart === undefined ? {} : chartValues(own);
+  const ofUmbrella = umbrellaFiles(found);
+  const umbrella = ofUmbrella && umbrellaValues(ofUmbrella);
+  const values = mergeValues(umbrella?.values ?? {}, chart === undefined ? {} : chartValues(own));
   const given = valueLeaves(values).flatMap(({ keys }) => (isIgnored(keys, found) ? [] : [keys]));
   if (chart === undefined || given.length === 0) return { lapsed: [], used: [], unchecked: [] };
+  const file = posix.join(found.folder, chart, "values.yaml");
+  const inChart = umbrella
+    ? valueLeaves(umbrella.values).map(({ keys }) => ({ keys, file, line: umbrella.lineOf(keys) }))
+    : [];
   const placed = confidentialValues(found).length === 0 ? settings : inMemory(settings);
   return withWorkspace(placed, context.signal, async (workspace) => {
     const loaded = await loadChart({ ...own, chart }, workspace);
-    const files = withSubcharts(loaded.files);
+    const files = umbrella?.files ?? withSubcharts(loaded.files);
     const declared = chartKeys(files);
     const { defaults } = declared;
     const unknown = given.filter((keys) => valueAt(defaults, keys) === undefined);
-    if (unknown.length === 0) return { lapsed: [], used: given, unchecked: [] };
+    if (unknown.length === 0) return { lapsed: [], used: given, unchecked: [], inChart };
     const subject = { ...loaded, ...declared, found, files, values, unknown };
     const { lapsed, unchecked } = await search(subject, context, workspace);
     return {
@@ -80,6 +92,7 @@ export async function checkValues(
         .map((keys) => ({ keys, section: sectionOf(keys, defaults), similar: similarKey(keys, { defaults, values }) })),
       used: given.filter((keys) => !lapsed.includes(keys) && !unchecked.includes(keys)),
       unchecked,
+      inChart,
     };
   });
 }
