@@ -22,5 +22,5 @@ export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
-export { ORIGIN_ANNOTATION } from "./umbrella-chart.ts";
+export { ORIGIN_ANNOTATION, umbrellaFiles } from "./umbrella-chart.ts";
 export type { RenderSettings } from "./workspace.ts";

@@ -68,6 +68,30 @@ describe.skipIf(LACKS_PROGRAMS)("chart updates", { timeout: 60_000 }, () => {
     expect(await work.run("outdated DIR")).toMatchObject({ code: 1, out: expect.stringContaining("unreachable") });
   });
 
+  it("are listed for the dependencies of the user's umbrella chart, as an archive or a folder", async () => {
+    const { url } = await chartRepository(["1.0.0", "1.1.0"]);
+    const umbrella = (version: string): string =>
+      `apiVersion: v2\nname: top\nversion: 0.0.0\ndependencies: [{name: tiny, version: ${version}, repository: "${url}"}]\n`;
+    const work = checkout({
+      "folder/keelson.yaml": descriptor({ chart: "chart" }, "folder"),
+      "folder/chart/Chart.yaml": umbrella("1.1.0"),
+    });
+    await work.run("add folder");
+    await work.run(`add app ${folderOf({ "Chart.yaml": umbrella("1.0.0") })}`);
+
+    const { charts, nestedCharts } = JSON.parse((await work.run("outdated DIR -o json")).out);
+    const { out } = await work.run("outdated DIR");
+
+    expect(charts).toEqual([]);
+    expect(nestedCharts).toMatchObject([
+      { addon: "app", chart: "tiny", current: "1.0.0", newest: "1.1.0", state: "outdated", origin: `${url}/tiny` },
+      { addon: "folder", chart: "tiny", current: "1.1.0", state: "current" },
+    ]);
+    expect(out).toContain("keelson add app CHART-FOLDER");
+    await work.run(`add app ${folderOf({ "Chart.yaml": umbrella("1.1.0") })}`);
+    expect((await work.run("outdated DIR")).out).not.toContain("outdated");
+  });
+
   it("use Helm's login and a fresh index, and record neither its password nor its name for the repository", async () => {
     const { url, publish } = await chartRepository(["1.0.0"], "user:secret");
     const work = checkout({});

@@ -71,7 +71,7 @@ function printOutdated({ charts: own, nestedCharts = [], problems }: OutdatedRep
       : formatTable([
           [
             `To upgrade ${nested.chart} in ${nested.addon}, edit its version in helmCharts or Chart.yaml, and run:`,
-            `keelson add ${nested.addon} --addon-path ${shellQuote(directory)}`,
+            `keelson add ${nested.addon}${nested.inArchive ? " CHART-FOLDER" : ""} --addon-path ${shellQuote(directory)}`,
           ],
         ]),
   ]);

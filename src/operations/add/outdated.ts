@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { Limiter } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { describeAbsence, environmentError, type ProblemReport } from "../../controllers/addon/index.ts";
@@ -10,7 +11,8 @@ import { loadVariants } from "../offline/environment-files.ts";
 import { ChartOrigins, type OfferedVersions } from "./chart-origin.ts";
 import { isLaterVersion, newestOfMajor } from "./chart-versions.ts";
 import { type CurrentChart, currentChart, currentVersion } from "./current-chart.ts";
-import { downloadOf } from "./origin-record.ts";
+import { downloadOf, withoutCredentials } from "./origin-record.ts";
+import { originOfDependency, umbrellaDependencies } from "./umbrella-dependencies.ts";
 
 /**
  * The result of checking one chart for a newer version. This is either the add-on's default chart, or a chart that an
@@ -33,6 +35,8 @@ export interface OutdatedChart {
   /** True if the chart's maintainers have marked its newest version as deprecated. */
   readonly deprecated?: true;
   readonly origin?: string;
+  /** True for a dependency inside the archive of the user's umbrella chart. */
+  readonly inArchive?: true;
   readonly state: "current" | "outdated" | "deprecated" | "unknown-origin" | "unreachable";
   /** Explains `deprecated`, and the states `unknown-origin` and `unreachable`. */
   readonly message?: string;
@@ -42,15 +46,15 @@ export interface OutdatedChart {
 export interface OutdatedReport {
   readonly charts: readonly OutdatedChart[];
   /**
-   * The charts that `helmCharts` or a chart's dependencies name, if Keelson has downloaded them. They are upgraded by an
-   * edit of their version, not by `keelson add --version`. Absent if there are none.
+   * The charts that `helmCharts` or a chart's dependencies name, if Keelson has downloaded them or the chart is the
+   * user's own. They are upgraded by an edit of their version, not by `keelson add --version`. Absent if there are none.
    */
   readonly nestedCharts?: readonly OutdatedChart[];
   /** If there are problems, `charts` may be incomplete. */
   readonly problems: readonly ProblemReport[];
 }
 
-type Listed = Pick<OutdatedChart, "addon" | "environment"> & CurrentChart;
+type Listed = Pick<OutdatedChart, "addon" | "environment" | "inArchive"> & CurrentChart & { readonly advice?: string };
 type Lookup = (origin: string) => Promise<OfferedVersions | undefined>;
 
 const REQUESTS_AT_ONCE = 4;
@@ -79,8 +83,11 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
     );
     return all.toSorted((a, b) => compareText(a.addon, b.addon));
   };
-  const charts = await check([...own, ...others]);
-  const nestedCharts = await check(packages.flatMap(downloadedCharts));
+  // The user's umbrella chart is in no repository, so its dependencies stand for it.
+  const umbrellas = new Set(packages.filter((found) => umbrellaDependencies(found).length > 0).map(({ name }) => name));
+  const charts = await check([...own.filter(({ addon }) => !umbrellas.has(addon)), ...others]);
+  const nested = await Promise.all(packages.map((found) => nestedIn(found, origins)));
+  const nestedCharts = await check(nested.flat());
   const invalid = [...packages, ...asked.flatMap((each) => each.packages)].flatMap((each) =>
     each.kind === "invalid" ? each.problems : [],
   );
@@ -91,6 +98,20 @@ export async function outdated(settings: Settings, io: OperationIo): Promise<Out
       .map((file) => ({ file, line: 0, message: "it cannot be read, and may name a chart: see keelson lint" })),
   ];
   return { charts, ...(nestedCharts.length > 0 && { nestedCharts }), problems };
+}
+
+async function nestedIn(found: FoundPackage, origins: ChartOrigins): Promise<readonly Listed[]> {
+  if (found.kind !== "valid") return [];
+  const listed = [...downloadedCharts(found)];
+  const inArchive = found.tree?.has(posix.join(found.descriptor.spec.chart ?? "", ".")) === true;
+  for (const dependency of umbrellaDependencies(found)) {
+    const { name, version, repository } = dependency;
+    if (listed.some((each) => each.name === name && each.version === version)) continue;
+    const origin = await originOfDependency(dependency, origins);
+    const advice = `Helm does not know the repository ${withoutCredentials(repository)} of ${name}: add it with helm repo add`;
+    listed.push({ addon: found.name, name, version, origin, advice, ...(inArchive && { inArchive }) });
+  }
+  return listed;
 }
 
 function downloadedCharts(found: FoundPackage): readonly Listed[] {
@@ -109,19 +130,20 @@ function listedChart(found: FoundPackage): readonly Listed[] {
 }
 
 async function withState(listed: Listed, origins: ChartOrigins, lookUp: Lookup): Promise<OutdatedChart> {
-  const { addon, environment, name, version, origin } = listed;
+  const { addon, environment, name, version, origin, inArchive, advice } = listed;
   const known = {
     addon,
     ...(environment && { environment }),
     ...(name && { chart: name }),
     ...(version && { current: version }),
     ...(origin && { origin }),
+    ...(inArchive && { inArchive }),
   };
   try {
     const current = await currentVersion(listed, origins);
     const offered = origin === undefined || current === undefined ? undefined : await lookUp(origin);
     if (offered !== undefined && current !== undefined) return { ...known, current, ...compare(current, offered) };
-    const message = `to record its origin, download it with keelson add ${addon} --chart REF`;
+    const message = advice ?? `to record its origin, download it with keelson add ${addon} --chart REF`;
     return { ...known, state: "unknown-origin", message };
   } catch (error) {
     if (isAborted(error)) throw error;
