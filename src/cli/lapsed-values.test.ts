@@ -67,6 +67,24 @@ describe.skipIf(LACKS_PROGRAMS)("a value without effect", { timeout: 120_000 }, 
     ]);
   });
 
+  it("gets a hint about a dotted key, a typo of a working key and a subchart's alias", async () => {
+    const { run } = checkout({
+      ...inFolder("web", {
+        ...chart("{{ .Values.image.tag }} {{ .Values.auth.password }}", "{image: {tag: a}, auth: {}}"),
+        "chart/Chart.yaml":
+          "{apiVersion: v2, name: top, version: 1.0.0, dependencies: [{name: tiny, version: 1.0.0, alias: pg}]}",
+        "chart/charts/tiny-1.0.0.tgz": archiveOf(chartOf(configMap("b", "{{ .Values.size }}"))),
+      }),
+      ...descriptor("values: {image.tag: b, auth: {password: a, pasword: b}, tiny: {size: 1}}"),
+    });
+
+    const { out } = await run("lint DIR");
+
+    expect(out).toContain('["image.tag"] has no effect: a dot does not nest keys, so write image: {tag: ...}. To keep');
+    expect(out).toContain("auth.pasword has no effect: did you mean auth.password?");
+    expect(out).toContain("tiny.size has no effect: did you mean pg.size?");
+  });
+
   it("is named by its line in the descriptor, unless the annotation lists it", async () => {
     const values =
       "values:\n    a: {b: 1}\n    c.d: 1\n    e.f: 1\n    ab: 1\n    many: {a: 1, b: 1, c: 1, d: 1, e: 1}";

@@ -143,10 +143,16 @@ function ofLapsed({ found, places }: Outcome, lapsed: readonly LapsedValue[]): r
 function describeLapsed(values: readonly LapsedValue[]): string {
   const paths = values.map(({ keys }) => formatPath(keys));
   const { keys = [], similar } = values.find((value) => value.similar !== undefined) ?? {};
-  const meant = similar && `did you mean ${formatPath(similar)}${paths.length > 1 ? ` for ${formatPath(keys)}` : ""}?`;
+  const meant = similar && describeMeant(keys, similar, paths.length > 1 ? ` for ${formatPath(keys)}` : "");
   const subject = paths.length > 1 ? `each of ${listOf(paths)}` : paths.join();
   const advice = meant === undefined ? "remove it, switch on its feature, or list it" : `${meant} To keep it, list it`;
   return `${subject} has no effect: ${advice} in ${IGNORE_VALUES_ANNOTATION}`;
+}
+
+function describeMeant(keys: readonly string[], similar: readonly string[], which: string): string {
+  if (similar.join(".") !== keys.join(".")) return `did you mean ${formatPath(similar)}${which}?`;
+  const nested = similar.reduceRight((inner, key) => `{${key}: ${inner}}`, "...").slice(1, -1);
+  return `a dot does not nest keys, so write ${nested}${which}.`;
 }
 
 function ofUnchecked({ found, unchecked }: Outcome): readonly ValueWarning[] {

@@ -13,6 +13,14 @@ export interface ChartKeys {
   readonly defaults: JsonObject;
   /** The path under which each chart gets its values. The top chart's is empty. */
   readonly scopes: readonly Keys[];
+  /** The subcharts that get their values only under an alias. */
+  readonly aliases?: readonly Alias[];
+}
+
+/** The path of a subchart's name, and that of one of its aliases. */
+export interface Alias {
+  readonly name: Keys;
+  readonly alias: Keys;
 }
 
 type Files = ReadonlyMap<string, Uint8Array>;
@@ -24,6 +32,7 @@ export function chartKeys(files: Files, folder = ""): ChartKeys {
   );
   const parts: JsonObject[] = dependencies.flatMap(switchesOf);
   const scopes: Keys[] = [[]];
+  const aliases: Alias[] = [];
   for (const subchart of subchartsIn(files, folder)) {
     const name = String(read(files, `${subchart}Chart.yaml`).name);
     const listed = dependencies.filter((each) => fieldOf(each, "name") === name);
@@ -32,12 +41,15 @@ export function chartKeys(files: Files, folder = ""): ChartKeys {
     if (isJsonObject(global)) parts.push({ global });
     // Helm reads the tags of every level from the top chart's values.
     if (isJsonObject(inner.defaults.tags)) parts.push({ tags: inner.defaults.tags });
-    for (const key of listed.length === 0 ? [name] : listed.map((each) => String(fieldOf(each, "alias") || name))) {
+    const keys = listed.length === 0 ? [name] : listed.map((each) => String(fieldOf(each, "alias") || name));
+    for (const key of keys) {
+      if (!keys.includes(name)) aliases.push({ name: [name], alias: [key] });
+      for (const each of inner.aliases ?? []) aliases.push({ name: [key, ...each.name], alias: [key, ...each.alias] });
       parts.push({ [key]: inner.defaults });
       scopes.push(...inner.scopes.map((scope) => [key, ...scope]));
     }
   }
-  return { defaults: [...parts, read(files, `${folder}values.yaml`)].reduce(unite, {}), scopes };
+  return { defaults: [...parts, read(files, `${folder}values.yaml`)].reduce(unite, {}), scopes, aliases };
 }
 
 /** The value at a path, or undefined. */

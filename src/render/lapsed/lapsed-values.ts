@@ -86,11 +86,16 @@ export async function checkValues(
     if (unknown.length === 0) return { lapsed: [], used: given, unchecked: [], inChart };
     const subject = { ...loaded, ...declared, found, files, values, unknown };
     const { lapsed, unchecked } = await search(subject, context, workspace);
+    const used = given.filter((keys) => !lapsed.includes(keys) && !unchecked.includes(keys));
     return {
       lapsed: given
         .filter((keys) => lapsed.includes(keys))
-        .map((keys) => ({ keys, section: sectionOf(keys, defaults), similar: similarKey(keys, { defaults, values }) })),
-      used: given.filter((keys) => !lapsed.includes(keys) && !unchecked.includes(keys)),
+        .map((keys) => ({
+          keys,
+          section: sectionOf(keys, defaults),
+          similar: similarKey(keys, { ...declared, values, used }),
+        })),
+      used,
       unchecked,
       inChart,
     };

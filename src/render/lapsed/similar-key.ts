@@ -1,19 +1,40 @@
 // Guesses which of a chart's keys a user meant, or to which key the chart has moved a setting. Pure.
 
 import { editDistance, isJsonObject, type JsonObject } from "../../object/index.ts";
-import { isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
+import { type ChartKeys, isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
 
 /** Words that say nothing about what a key sets. */
 const FILLERS = /^(?:count|name|list|number|num)$/;
 
-/**
- * The key of the chart's defaults that is most like `keys`. Undefined if none is, or if several are equally like it. A key
- * that the user sets already is never suggested.
- */
-export function similarKey(
-  keys: Keys,
-  { defaults, values }: { readonly defaults: JsonObject; readonly values: JsonObject },
-): Keys | undefined {
+/** The keys among which a similar one is looked for. */
+interface Candidates extends Pick<ChartKeys, "defaults" | "aliases"> {
+  readonly values: JsonObject;
+  /** The user's keys that have an effect. */
+  readonly used?: readonly Keys[];
+}
+
+/** The key that the user most likely meant. Undefined if there is none, or if several are equally likely. */
+export function similarKey(keys: Keys, candidates: Candidates): Keys | undefined {
+  return underAlias(keys, candidates) ?? inDefaults(keys, candidates) ?? inUsed(keys, candidates);
+}
+
+function underAlias(keys: Keys, { defaults, aliases = [] }: Candidates): Keys | undefined {
+  const [only, ...others] = aliases.filter(
+    ({ name }) => startsWith(keys, name) && valueAt(defaults, name) === undefined,
+  );
+  return only === undefined || others.length > 0 ? undefined : [...only.alias, ...keys.slice(only.name.length)];
+}
+
+/** A working key from which `keys` differs only by typos. It shows what the chart reads where the defaults do not. */
+function inUsed(keys: Keys, { used = [] }: Candidates): Keys | undefined {
+  const [only, ...others] = used.filter(
+    (path) => path.length === keys.length && path.every((key, at) => likeness(key, keys[at]) >= 2),
+  );
+  return others.length > 0 ? undefined : only;
+}
+
+/** The key of the chart's defaults that is most like `keys`, unless the user sets it already. */
+function inDefaults(keys: Keys, { defaults, values }: Candidates): Keys | undefined {
   // `--set a.b` and a key "a.b" in a file are easily confused.
   const steps = keys.flatMap((key) => key.split("."));
   const isUsable = (path: Keys): boolean => valueAt(values, path) === undefined;
