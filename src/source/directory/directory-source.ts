@@ -148,6 +148,16 @@ export class DirectorySource implements Source {
     return this.#publish();
   }
 
+  /**
+   * Whether another scan can find something new even if no file has changed: one was requested, or a file is still to be read
+   * or has a problem, which may have ended.
+   */
+  get needsScan(): boolean {
+    const isRequested = this.#mustReread || this.#selected !== this.#wanted;
+    const isPending = this.#ledger.nextDueAt(this.#clock.monotonic()) !== undefined;
+    return this.#snapshot === undefined || isRequested || isPending || hasProblems(this.#snapshot);
+  }
+
   /** @deprecated Use {@link scanNow}. */
   look(signal: AbortSignal): Promise<ManifestSnapshot> {
     return this.scanNow(signal);
@@ -325,10 +335,12 @@ export class DirectorySource implements Source {
   /**
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
-  #noteSurroundings({ ignored, exclusion, mounts: found, environments, configMaps }: ScanResult): void {
+  #noteSurroundings({ ignored, exclusion: latest, mounts: found, environments, configMaps }: ScanResult): void {
     // While any file change is pending, keep listing the mount points that have disappeared. A file's removal takes effect
     // only after a delay, so snapshots still have the files of such a mount. They must list the mount for just as long.
     const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
+    // For the same reason, a snapshot must not show a new pattern before the files that it hides are gone.
+    const exclusion = this.#ledger.unsettled.size > 0 ? this.#exclusion : latest;
     const isSame = isSameList(
       [ignored, [...mounts], environments, configMaps, exclusion],
       [this.#ignored, [...this.#mounts], this.#available, this.#configMaps, this.#exclusion],
@@ -353,6 +365,11 @@ export class DirectorySource implements Source {
     this.#snapshot = withEnvironments(withoutSharedFiles({ ...whole, ...excluded }), this.#available, this.#selected);
     return this.#snapshot;
   }
+}
+
+function hasProblems({ state, problems, nested }: ManifestSnapshot): boolean {
+  const files = [...(nested?.values() ?? [])];
+  return state.kind !== "read" || problems.length > 0 || files.some((file) => file.problems.length > 0);
 }
 
 function isSameList(a: readonly unknown[], b: readonly unknown[]): boolean {
