@@ -23,4 +23,5 @@ export { isAllMaskedWarning } from "./masking-failure.ts";
 export { unmatchedEntries } from "./patches.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";
+export { ORIGIN_ANNOTATION, umbrellaFiles } from "./umbrella-chart.ts";
 export type { RenderSettings } from "./workspace.ts";

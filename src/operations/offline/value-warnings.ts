@@ -58,7 +58,7 @@ export async function valueWarnings(
     try {
       const check = checks.get(key) ?? (await checkValues(found, settings, { ...context, lacksValues: isPartial }));
       checks.set(key, check);
-      outcomes.push({ ...each, ...check, places: placesOf(each) });
+      outcomes.push({ ...each, ...check, places: placesOf(each, check) });
     } catch (error) {
       if (isAborted(error)) throw error;
       // After a KeelsonError the package's own render fails too, and reports it. No other failure may change the exit code.
@@ -76,11 +76,11 @@ export async function valueWarnings(
   return [...warnings, ...failures];
 }
 
-function placesOf({ found, files }: CheckedPackage): Outcome["places"] {
+function placesOf({ found, files }: CheckedPackage, { inChart = [] }: ValuesCheck): Outcome["places"] {
   const own = `${found.folder}/${DESCRIPTOR_FILE}`;
   const descriptor = parseDescriptor(files.nested?.get(own)?.bytes ?? "");
   return new Map(
-    sourcedValues(found).map(({ keys, file, line }) => {
+    [...inChart, ...sourcedValues(found)].map(({ keys, file, line }) => {
       const isInline = file === own && descriptor.kind === "valid";
       return [formatPath(keys), { file, line: isInline ? descriptor.lineOf(["spec", "values", ...keys]) : line }];
     }),
@@ -143,10 +143,16 @@ function ofLapsed({ found, places }: Outcome, lapsed: readonly LapsedValue[]): r
 function describeLapsed(values: readonly LapsedValue[]): string {
   const paths = values.map(({ keys }) => formatPath(keys));
   const { keys = [], similar } = values.find((value) => value.similar !== undefined) ?? {};
-  const meant = similar && `did you mean ${formatPath(similar)}${paths.length > 1 ? ` for ${formatPath(keys)}` : ""}?`;
+  const meant = similar && describeMeant(keys, similar, paths.length > 1 ? ` for ${formatPath(keys)}` : "");
   const subject = paths.length > 1 ? `each of ${listOf(paths)}` : paths.join();
   const advice = meant === undefined ? "remove it, switch on its feature, or list it" : `${meant} To keep it, list it`;
   return `${subject} has no effect: ${advice} in ${IGNORE_VALUES_ANNOTATION}`;
+}
+
+function describeMeant(keys: readonly string[], similar: readonly string[], which: string): string {
+  if (similar.join(".") !== keys.join(".")) return `did you mean ${formatPath(similar)}${which}?`;
+  const nested = similar.reduceRight((inner, key) => `{${key}: ${inner}}`, "...").slice(1, -1);
+  return `a dot does not nest keys, so write ${nested}${which}.`;
 }
 
 function ofUnchecked({ found, unchecked }: Outcome): readonly ValueWarning[] {
