@@ -23,7 +23,7 @@ stringData:
 const isSecret = secretTest({
   manifests: [MANIFEST],
   values: { db: { password: "correct-horse" } },
-  known: ["private.example"],
+  known: ["private.example", "Zq7.x", "k9"],
 });
 
 describe("the search for secret values", () => {
@@ -38,6 +38,15 @@ describe("the search for secret values", () => {
     ["a", "the text before the action {{ .Release.Name }}"],
     ["a", "login correct-horse"],
     ["a", "www.private.example"],
+    ["a", "private-example-tls"],
+    ["a", "PRIVATE.EXAMPLE"],
+    ["a", "myprivateexample"],
+    ["a", "private.exa"],
+    ["a", "u=zq7_x;"],
+    ["a", "K9"],
+    ["hosts.private-example.port", 80],
+    ["hosts", [{ "private.example": true }]],
+    ["hosts", { ZQ7X: {} }],
     ["adminPassword", 1234567],
     ["auth.token", "x"],
     ["secretKey", "x"],
@@ -59,6 +68,8 @@ describe("the search for secret values", () => {
 
   it.each<[string, unknown]>([
     ["a", "good morning"],
+    ["a", "public.example"],
+    ["k9s", "k.9"],
     ["replicas", 1],
     ["a", "d"],
     ["password", ""],

@@ -2,6 +2,7 @@
 // puts into no Secret, looks like any other value. Does no I/O.
 
 import { fieldOf, formsOf, isJsonObject, leavesOf, onlyEndsLikeCredential } from "../../object/index.ts";
+import { derivedTest, keysIn } from "./derived-text.ts";
 import { isNamingKey, SecretNames } from "./secret-names.ts";
 import { parseDocuments } from "./values-text.ts";
 
@@ -59,11 +60,16 @@ export function secretTest({ manifests, values, known }: Evidence): SecretTest {
   // A configuration file in a Secret may have the path at which another Secret is mounted.
   const isMountedName = ({ keys, text }: Scalar): boolean =>
     /secret/i.test(keys.join()) && names.isUsed(keys, text) && !inSecrets.includes(text);
+  const isDerived = derivedTest(known);
   const isSecret = (scalar: Scalar): boolean =>
+    withDecoded(scalar.text).some(isDerived) ||
     isCredential(scalar, names) ||
     (isInSecret(scalar) && !isMountedName(scalar)) ||
     withDecoded(scalar.text).some((whole) => spreading.some((part) => contains(squeezed(whole), part)));
-  return (value, keys) => hasCredentialText(keys.join(" ")) || scalarsOf(value, keys).some(isSecret);
+  return (value, keys) =>
+    hasCredentialText(keys.join(" ")) ||
+    [...keys, ...keysIn(value)].some(isDerived) ||
+    scalarsOf(value, keys).some(isSecret);
 }
 
 /** Whether a text has a private key, or a URL with credentials. */

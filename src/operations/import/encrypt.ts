@@ -27,9 +27,14 @@ export interface SopsTools {
 }
 
 /** Returns the encrypted values file, or why the rules cannot be used. Undefined if there are no rules. */
-export async function encryptValues(values: JsonObject, tools: SopsTools): Promise<AddedFile | string | undefined> {
+export async function encryptValues(
+  values: JsonObject,
+  hiddenKeys: readonly string[],
+  tools: SopsTools,
+): Promise<AddedFile | string | undefined> {
   const config = tools.environment.SOPS_CONFIG || configAbove(resolve(tools.folder));
   if (config === undefined) return undefined;
+  if (hiddenKeys.length > 0) return "one of their keys has text from a Secret, and sops does not encrypt keys";
   const failures = new Set<string>();
   for (const path of FILE_NAMES) {
     // A rule for manifests often encrypts only `data` and `stringData`, and so none of these values.

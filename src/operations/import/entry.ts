@@ -79,13 +79,13 @@ export async function planPackage(
   { settings, io, signal }: Context,
 ): Promise<Planned> {
   const { name, objects, mayEncrypt } = options;
-  const { secretValues = {} } = draft;
+  const { secretValues = {}, hiddenKeys = [] } = draft;
   const tools = { folder: join(settings.addonPath, name), program: settings.sops, environment: io.environment, signal };
-  const sops = isEmpty(secretValues) || !mayEncrypt ? undefined : await encryptValues(secretValues, tools);
+  const sops = isEmpty(secretValues) || !mayEncrypt ? undefined : await encryptValues(secretValues, hiddenKeys, tools);
   const encrypted = typeof sops === "string" ? undefined : sops;
   const annotations = hasNodeNetwork(objects) ? { [PRUNE_ANNOTATION]: PRUNE_CONFIRM } : {};
   const place = encrypted === undefined ? { secret: ownSecretName(name) } : { file: join(name, encrypted.path) };
-  const paths = pathsOf(secretValues).map((keys) => withoutCredentials(formatPath(keys)));
+  const paths = pathsOf(secretValues, hiddenKeys).map((keys) => withoutCredentials(formatPath(keys)));
   return {
     planned: { name, objects, files: (after) => filesOf(draft, { name, encrypted, after, annotations }) },
     ...(paths.length > 0 && { secretValues: { paths, ...place } }),

@@ -44,7 +44,8 @@ export function draftOf({ installed, chart, integers, without = [] }: Parts): Dr
     images: declared.spec.images?.filter((_, at) => !without.includes(`images[${at}]`)),
   };
   const annotations = { [ORIGIN_ANNOTATION]: chart.origin };
-  return { namespace, annotations, spec, files: [chart.archive, ...valuesFiles], secretValues: values.secret };
+  const files = [chart.archive, ...valuesFiles];
+  return { namespace, annotations, spec, files, secretValues: values.secret, hiddenKeys: values.hiddenKeys };
 }
 
 /**

@@ -77,6 +77,8 @@ export interface Draft {
   readonly files: readonly AddedFile[];
   /** Chart values that must not be in clear text. They are encrypted, or put behind a reference, and win over values files. */
   readonly secretValues?: JsonObject;
+  /** The keys in `secretValues` that are secret themselves, and so are in no file and no message. */
+  readonly hiddenKeys?: readonly string[];
 }
 
 /** What a unit needs to build its packages. */

@@ -5,6 +5,7 @@ import { equalJson, fieldOf, isJsonObject, type JsonObject, parseJson, stringify
 import { mergeValues, type ValuesReference, valueIn, withTarget } from "../../source/index.ts";
 import { type SecretTest, secretTest } from "./credentials.ts";
 import type { ClusterObjects, Declaration, SecretKey } from "./declaration.ts";
+import { derivedTest, keysIn } from "./derived-text.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 import { parseValues } from "./values-text.ts";
 
@@ -21,6 +22,8 @@ export interface SplitValues {
   /** Plain values that win over those of `references`. */
   readonly overriding: JsonObject;
   readonly secret: JsonObject;
+  /** The keys in `secret` that are secret themselves. */
+  readonly hiddenKeys: readonly string[];
   /** Whether one of the secret values wins over one of `references`. */
   readonly isSecretOverriding: boolean;
   readonly references: readonly KeptReference[];
@@ -49,10 +52,11 @@ export async function splitValues(
   };
   const provided = files.reduce(mergeValues, {});
   const [repeated, open] = [provided, declared.openValues].map(withoutTargets);
+  const known = [...declared.substituted, ...targets.map(({ text }) => String(valueIn(text)))];
   const isSecret = secretTest({
     manifests: [revision, ...revision.hooks].map(({ manifest }) => manifest),
     values: revision.config,
-    known: [...declared.substituted, ...targets.map(({ text }) => String(valueIn(text)))],
+    known,
   });
   const at = (values: unknown, { keys }: Leaf): unknown => keys.reduce(fieldOf, values);
   const isOpen = (leaf: Leaf): boolean => equalJson(at(open, leaf), leaf.value);
@@ -68,6 +72,7 @@ export async function splitValues(
     plain: treeOf(plain.filter((leaf) => !isProvided(leaf))),
     overriding: treeOf(plain.filter(isProvided)),
     secret: treeOf(secret),
+    hiddenKeys: keysIn(treeOf(secret)).filter(derivedTest(known)),
     isSecretOverriding: secret.some(isProvided),
     references,
     isSecret,
@@ -80,9 +85,9 @@ export function ownSecretName(release: string): string {
   return `${release}-secret-values`;
 }
 
-/** The paths of the values in a tree, for messages. */
-export function pathsOf(values: JsonObject): readonly (readonly string[])[] {
-  return leavesIn(values, []).map(({ keys }) => keys);
+/** The paths of the values in a tree, for messages. A hidden key is shown as `*`. */
+export function pathsOf(values: JsonObject, hidden: readonly string[]): readonly (readonly string[])[] {
+  return leavesIn(values, []).map(({ keys }) => keys.map((key) => (hidden.includes(key) ? "*" : key)));
 }
 
 async function readReferences(
