@@ -44,4 +44,20 @@ describe.skipIf(LACKS_FLUX)("importing a HelmRelease with variables", { timeout:
     const [, stored = ""] = /values\.yaml"?: "?([\w+/=]+)/.exec((await site.run("import --secrets")).out) ?? [];
     expect(atob(stored)).toContain("canary.zone.test:");
   });
+
+  it("names the ConfigMaps and variables that no longer reach the release", async () => {
+    const valuesFrom = [
+      { kind: "ConfigMap", name: "more" },
+      { kind: "ConfigMap", name: "absent", optional: true },
+    ];
+    const site = await siteWith({ host: "www.shop.example", mail: "canary@mail.test" }, { valuesFrom });
+    await site.put(objectOf("ConfigMap", "more", { metadata, data: { "values.yaml": "tier: gold" } }));
+
+    const { out } = await site.run("import");
+
+    expect(out.match(/(?<=web: its package has today's values of ).*(?=, and later edits)/g)).toEqual([
+      "the ConfigMap flux-system/more and the variables DOMAIN, MAIL, TIER",
+    ]);
+    expect(out).not.toContain("canary");
+  });
 });

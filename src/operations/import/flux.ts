@@ -1,7 +1,7 @@
 // Reads a release's declaration from its Flux HelmRelease (helm.toolkit.fluxcd.io, v2 and its betas).
 
 import { MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
-import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../object/index.ts";
+import { fieldOf, isJsonObject, type JsonObject, type KubeObject, leavesOf } from "../../object/index.ts";
 import { mergeValues, type PackagePatch, valueIn, withTarget } from "../../source/index.ts";
 import { type ChartInSource, inRepository } from "./chart.ts";
 import {
@@ -14,8 +14,9 @@ import {
   textAt,
   valueAt,
 } from "./declaration.ts";
+import { derivedTest, keysIn } from "./derived-text.ts";
 import { sourcePathOf, targetOf } from "./kustomizations/source.ts";
-import { inheritedSecrets } from "./kustomizations/variables.ts";
+import { type Inherited, inheritedVariables, secretsAmong } from "./kustomizations/variables.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 import { formatValues, parseValues } from "./values-text.ts";
 
@@ -34,14 +35,19 @@ export async function fluxDeclaration(
   const byId = new Map(all.map((each) => [idOf(targetOf(each.metadata, "")), each]));
   const missing = named(object).filter((id) => !byId.has(id));
   const account = textAt(object, "spec.serviceAccountName");
+  const { configMaps, ...values } = await valuesOf(object, cluster);
+  // Another Kustomization may have substituted its variables into a ConfigMap.
+  const variables = await inheritedVariables([object, ...configMaps], cluster);
+  const spec = specOf(object);
   return {
     controller: { kind: "HelmRelease", ...own, ...sourceChartOf(object) },
     ...(await chartOf(object, cluster)),
-    ...(await valuesOf(object, cluster)),
-    substituted: await inheritedSecrets(object, cluster),
+    ...values,
+    substituted: secretsAmong(variables),
     dependencies: named(object).flatMap((id) => [byId.get(id) ?? []].flat().map(releaseOfHelmRelease)),
-    spec: specOf(object),
+    spec,
     notes: [
+      ...describeCopied(configMaps, usedIn([values.openValues, spec.patches, spec.images], variables)),
       ...missing.map((id) => `its dependency on the HelmRelease ${id}, which does not exist, is left out`),
       ...(listAt(object, "spec.driftDetection.ignore").length === 0
         ? []
@@ -53,6 +59,24 @@ export async function fluxDeclaration(
           ]),
     ],
   };
+}
+
+/** The names of the variables whose text is in a value. The cluster has only the result of the substitution. */
+function usedIn(value: unknown, variables: readonly Inherited[]): readonly string[] {
+  const texts = [...keysIn(value), ...leavesOf(value).map((leaf) => String(leaf.value))];
+  const isUsed = ({ text }: Inherited): boolean => texts.some(derivedTest([text]));
+  return [...new Set(variables.filter(isUsed).map(({ name }) => name))].sort();
+}
+
+function describeCopied(configMaps: readonly KubeObject[], variables: readonly string[]): readonly string[] {
+  const ids = [...new Set(configMaps.map(({ metadata }) => idOf(targetOf(metadata, ""))))];
+  const named = (what: string, names: readonly string[]): readonly string[] =>
+    names.length === 0 ? [] : [`the ${what}${names.length > 1 ? "s" : ""} ${names.join(", ")}`];
+  const sources = [...named("ConfigMap", ids), ...named("variable", variables)].join(" and ");
+  if (sources === "") return [];
+  return [
+    `its package has today's values of ${sources}, and later edits there do not reach the release: edit the package's files instead, or the Secret that has its secret values`,
+  ];
 }
 
 /** The HelmChart that Flux creates for a HelmRelease's `spec.chart`, beside the chart's source. */
@@ -100,7 +124,8 @@ async function chartOf(
 async function valuesOf(
   { spec, metadata: { namespace = "" } }: KubeObject,
   cluster: ClusterObjects,
-): Promise<Pick<Declaration, "openValues" | "secretKeys">> {
+): Promise<Pick<Declaration, "openValues" | "secretKeys"> & { readonly configMaps: readonly KubeObject[] }> {
+  const configMaps: KubeObject[] = [];
   const secretKeys: SecretKey[] = [];
   let [files, targets]: [JsonObject, { path: string; value: unknown }[]] = [{}, []];
   for (const reference of listAt(spec, "valuesFrom")) {
@@ -115,12 +140,18 @@ async function valuesOf(
       secretKeys.push(key);
       continue;
     }
-    const text = (await cluster.data("ConfigMap", key)).get(key.valuesKey);
-    if (text === undefined) continue;
+    const configMap = await cluster.get({ group: "", kind: "ConfigMap" }, key);
+    const text = fieldOf(configMap?.data, key.valuesKey);
+    if (configMap === undefined || typeof text !== "string") continue;
+    configMaps.push(configMap);
     if (key.targetPath === undefined) files = mergeValues(files, parseValues(text) ?? {});
     else targets = [...targets, { path: key.targetPath, value: key.isLiteral ? text : valueIn(text) }];
   }
-  return { secretKeys, openValues: targets.reduce(withTarget, mergeValues(files, mappingAt(spec, "values"))) };
+  return {
+    configMaps,
+    secretKeys,
+    openValues: targets.reduce(withTarget, mergeValues(files, mappingAt(spec, "values"))),
+  };
 }
 
 function specOf({ spec }: KubeObject): Declaration["spec"] {

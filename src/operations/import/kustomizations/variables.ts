@@ -62,7 +62,8 @@ export async function readVariables(object: KubeObject, { cluster }: Survey): Pr
       );
   }
   const inline = mappingAt(object, "spec.postBuild.substitute");
-  const isSecret = secretTest({ manifests: [], values: inline, known: await inheritedSecrets(object, cluster) });
+  const known = secretsAmong(await inheritedVariables([object], cluster));
+  const isSecret = secretTest({ manifests: [], values: inline, known });
   const secret = Object.entries(inline).filter(([name, value]) => isSecret(value, [name]));
   if (secret.length > 0) {
     // The last reference wins over the others, as inline variables do.
@@ -82,20 +83,41 @@ export async function readVariables(object: KubeObject, { cluster }: Survey): Pr
   return { spec: {}, copies: [], names, isSecret, notes: references.length > 0 ? [unused] : [] };
 }
 
-/** The values of the Secrets from which the Kustomizations above an object take variables. */
-export async function inheritedSecrets(object: KubeObject, cluster: ClusterObjects): Promise<readonly string[]> {
-  const line = new Set([object]);
-  const values: string[] = [];
-  for (const each of line) {
-    const owner = ownerOf(each);
+/** A variable that Flux may have substituted into an object. */
+export interface Inherited {
+  readonly name: string;
+  readonly text: string;
+  readonly isSecret: boolean;
+}
+
+/** The variables of the Kustomizations above these objects. */
+export async function inheritedVariables(
+  objects: readonly KubeObject[],
+  cluster: ClusterObjects,
+): Promise<readonly Inherited[]> {
+  const parents = new Set<KubeObject>();
+  const addParentOf = async (object: KubeObject): Promise<void> => {
+    const owner = ownerOf(object);
     const parent =
       owner && (await cluster.list(MANAGER_KINDS.Kustomization)).find((one) => idOf(nameOf(one)) === idOf(owner));
-    if (parent === undefined) continue;
-    line.add(parent);
-    for (const original of originalsOf(parent).filter(({ kind }) => kind === "Secret"))
-      values.push(...(await cluster.data("Secret", original)).values());
+    if (parent !== undefined) parents.add(parent);
+  };
+  for (const object of objects) await addParentOf(object);
+  const variables: Inherited[] = [];
+  for (const parent of parents) {
+    await addParentOf(parent);
+    for (const [name, value] of Object.entries(mappingAt(parent, "spec.postBuild.substitute")))
+      variables.push({ name, text: String(value), isSecret: false });
+    for (const original of originalsOf(parent))
+      for (const [name, text] of await cluster.data(original.kind, original))
+        variables.push({ name, text, isSecret: original.kind === "Secret" });
   }
-  return values;
+  return variables;
+}
+
+/** The values of the variables that come from Secrets. */
+export function secretsAmong(variables: readonly Inherited[]): readonly string[] {
+  return variables.filter(({ isSecret }) => isSecret).map(({ text }) => text);
 }
 
 /** The variables that these files use without a default, and that are not defined. */
