@@ -12,6 +12,7 @@ import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
 import { type FluxRemains, fluxRemains } from "./kustomizations/remains.ts";
 import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
+import { describeReaders } from "./read-by-manager.ts";
 import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./release-entry.ts";
 import { idOf } from "./releases.ts";
 import { type Imported, type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
@@ -65,7 +66,8 @@ export async function importReleases(
     const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
     const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
     const excluded = unitEntries.some((each) => each.packages.length > 0) ? excludeOthers(snapshot, context) : [];
-    const warnings = [...selected.warnings, ...excluded, ...ofFlux, ...ofArgo];
+    const readers = packages.length > 0 ? await describeReaders(selected.allUnits, context) : [];
+    const warnings = [...selected.warnings, ...readers, ...excluded, ...ofFlux, ...ofArgo];
     return {
       ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
       ...(units.length > 0 && { units, clone: context.clone.folder }),

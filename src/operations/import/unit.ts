@@ -34,6 +34,12 @@ export interface Unit extends Manager {
   /** Reads what its packages need from the manager's namespace. Needs no clone. */
   inputs(): Promise<UnitInputs>;
   /**
+   * For each of its sources, a warning if that reads the add-on directory. Each rejects if the source is not in the clone.
+   *
+   * @param addons the directory's real path
+   */
+  readsAddons(clone: Clone, addons: string): readonly Promise<string | undefined>[];
+  /**
    * Builds its packages.
    *
    * @throws KeelsonError with the reason why it is not imported; an `Elsewhere` if its files are not in the clone

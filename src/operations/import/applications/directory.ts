@@ -7,7 +7,6 @@ import { lineAt, readDocuments } from "../../../manifest/index.ts";
 import { compareText, isJsonObject, type KubeObject, refKey } from "../../../object/index.ts";
 import { placeResources } from "../../add/place.ts";
 import { Placement } from "../../add/placement.ts";
-import { isInside } from "../clone.ts";
 import { mappingAt, textAt, valueAt } from "../declaration.ts";
 import { valuesFile } from "../draft-files.ts";
 import { formatValues } from "../values-text.ts";
@@ -57,10 +56,7 @@ export async function buildDirectory({ application, source }: Building, folder: 
   const draft = placing.copies
     ? { namespace, spec: { manifests: resources }, files }
     : { namespace, spec: { kustomize: "." }, files: [...files, valuesFile("kustomization.yaml", { resources })] };
-  const isRead =
-    valueAt(source.spec, "directory.recurse") === true && isInside(parts.folder, join(root.top, folder.path));
-  const ofAddons = isRead ? ["the add-on directory is in its folder: push that only after the hand-over"] : [];
-  return { draft, notes: [...describeHooks(hooks), ...placed.notes, ...parts.notes, ...ofAddons] };
+  return { draft, notes: [...describeHooks(hooks), ...placed.notes, ...parts.notes] };
 }
 
 /** Like Argo CD, follows links to files, but not to folders. */

@@ -7,6 +7,7 @@ import { fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts
 import { kustomizationIn } from "../../../source/index.ts";
 import { FileRoot } from "../../add/file-root.ts";
 import type { Placing } from "../../add/place.ts";
+import type { ManagerSource } from "../clone.ts";
 import { textAt, valueAt } from "../declaration.ts";
 import type { Draft, DraftTools } from "../unit.ts";
 import { parseValues } from "../values-text.ts";
@@ -40,12 +41,16 @@ export interface Folder {
   readonly notes: readonly string[];
 }
 
-/** @throws Elsewhere if the source is another repository */
-export async function folderOf({ spec, revision }: Source, written: string, tools: DraftTools): Promise<Folder> {
+/** A source as the clone looks for it. */
+export function managerSourceOf({ spec, revision }: Source): ManagerSource {
   const url = textAt(spec, "repoURL");
   const isGit = !url.startsWith("oci://");
-  const source = { url: isGit ? url : undefined, commit: revision, description: withoutCredentials(url) };
-  const { root, path, copies, notes } = await tools.clone.locate(source, written);
+  return { url: isGit ? url : undefined, commit: revision, description: withoutCredentials(url) };
+}
+
+/** @throws Elsewhere if the source is another repository */
+export async function folderOf(source: Source, written: string, tools: DraftTools): Promise<Folder> {
+  const { root, path, copies, notes } = await tools.clone.locate(managerSourceOf(source), written);
   const { settings, signal, folder, origins } = tools;
   const placing = { settings, signal, folder, ...(origins && { origins }), clone: root, copies };
   const found = { root: new FileRoot(root), path: relative(root, path) || ".", placing, notes };

@@ -6,6 +6,7 @@ import { draftApplication } from "./draft.ts";
 import { describeOwn } from "./left-out.ts";
 import { isController, type Labelled, mayBeInstallation, ownAmong } from "./own-objects.ts";
 import { readEach, readFamily } from "./reading.ts";
+import { readsAddons } from "./reads-addons.ts";
 
 /** Reads Argo CD's Applications. */
 export async function readApplications(cluster: ClusterObjects): Promise<readonly Unit[]> {
@@ -31,6 +32,7 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
       runs: objects.some(isController)
         ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a)).map(managerOf)
         : [],
+      readsAddons: (clone, addons) => application.sources.map((each) => readsAddons(each, clone, addons)),
       inputs: () => Promise.resolve({ copies: [], sops: {} }),
     });
   }

@@ -11,7 +11,7 @@ import { FileRoot } from "../../add/file-root.ts";
 import { withChanges } from "../../add/kustomization-edit.ts";
 import { placeResources } from "../../add/place.ts";
 import { COPIED } from "../../add/placement.ts";
-import { isInside, type Located, realPathOf } from "../clone.ts";
+import { type Located, realPathOf } from "../clone.ts";
 import { listAt, valueAt } from "../declaration.ts";
 import { valuesFile } from "../draft-files.ts";
 import type { DraftTools } from "../unit.ts";
@@ -71,12 +71,7 @@ export async function buildsOf(building: Building, tools: DraftTools): Promise<B
     ...(components.length > 0 && { components: placed.paths.slice(resources.length) }),
   };
   const listed = "its folder has no kustomization, so its package lists the files: add new ones to that list";
-  const read = `Flux also reads the add-on folder, because that is inside ${folder}: add it to .sourceignore before you commit it`;
-  const notes = [
-    ...placed.notes,
-    ...(own === undefined && !located.copies ? [listed] : []),
-    ...(own === undefined && isInside(addons, located.path) ? [read] : []),
-  ];
+  const notes = [...placed.notes, ...(own === undefined && !located.copies ? [listed] : [])];
   const wrapping = {
     fields: { resources: placed.paths.slice(0, resources.length), ...edits },
     files: placed.files,

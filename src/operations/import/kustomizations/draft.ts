@@ -83,7 +83,8 @@ export async function draftKustomization(unit: Surveyed, survey: Survey, tools: 
   return { packages: [draftOf(unit, candidate, finish)], notes };
 }
 
-function sourceOf({ object, namespace }: Surveyed, { cluster }: Survey): Promise<SourcePath> {
+/** The source and path of the revision that a Kustomization runs. */
+export function sourceOf({ object, namespace }: Surveyed, { cluster }: Survey): Promise<SourcePath> {
   const reference = valueAt(object, "spec.sourceRef");
   const wanted = {
     ...targetOf(reference, namespace),

@@ -12,6 +12,7 @@ import { readByOthers } from "./declared-copies.ts";
 import { draftKustomization } from "./draft.ts";
 import { readKeys } from "./keys.ts";
 import { FLUX_CHARTS, helmOwnerOf } from "./own-objects.ts";
+import { readsAddons } from "./reads-addons.ts";
 import { targetOf } from "./source.ts";
 import { nameOf, type Survey, type Surveyed, survey } from "./survey.ts";
 import { copyNameOf, readVariables } from "./variables.ts";
@@ -37,6 +38,7 @@ function unitOf(unit: Surveyed, found: Survey): Unit {
     needs: listAt(object, "spec.dependsOn").map((each) => ({ kind: "Kustomization", ...targetOf(each, namespace) })),
     covers: [...children.filter(({ kind }) => waitsForAll || kind !== "Kustomization"), ...checked],
     inputs: () => inputsOf(unit, found),
+    readsAddons: (clone, addons) => [readsAddons(unit, found, { clone, addons })],
     draft: async (tools) => {
       await requireNoGenerator(object, tools);
       return draftKustomization(unit, found, tools);
