@@ -352,7 +352,23 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     expect(out).toContain("remove the Kustomization from Git, or its parent creates it again");
     expect(commandsIn(out).filter((each) => !each.startsWith("keelson"))).toEqual([
       "kubectl patch kustomization moves",
-      "kubectl delete kustomization moves",
+      "kubectl get kustomization root",
     ]);
+    expect(out).toMatch(
+      /flux-system_moves_kustomize.toolkit.fluxcd.io_Kustomization.* && kubectl delete kustomization moves /,
+    );
+  });
+
+  it("says which take-overs will wait for an object that is not ready", async () => {
+    const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
+    const site = await fluxSite({
+      "base/a.yaml": objectOf("PersistentVolumeClaim", "data", { spec }),
+      "top/a.yaml": map("a"),
+    });
+    await site.reconcile([kustomization("base"), kustomization("top", { dependsOn: [{ name: "base" }] })]);
+
+    const { warnings } = await imported(site);
+
+    expect(warnings).toContain("base is not ready (PersistentVolumeClaim data), and the take-over of top will wait");
   });
 });

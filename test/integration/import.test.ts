@@ -122,6 +122,8 @@ describeWithControlPlane("keelson import", (plane) => {
         .map(({ metadata, spec, data }: KubeObject) => [metadata.uid, spec, data]);
     const apply = () => keelson("apply", root, "--force-leader", "--settle=0s", "--prune-settle=0s");
     const runPrinted = async (input: string, command: string): Promise<string> => {
+      const [, word, guarded] = /^grep -qx (\w+) && (.*)/.exec(command) ?? [];
+      if (guarded !== undefined) return input === word ? runPrinted("", guarded) : "";
       const [program, ...args] = command.replaceAll("'", "").split(" ");
       if (program === "kubectl") return kubectl(input, ...args);
       const ran = await (args[0] === "apply"

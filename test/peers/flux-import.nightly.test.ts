@@ -132,3 +132,42 @@ describeWithFlux("keelson import beside Flux", (peers) => {
     expect(await terminal.run(`kubectl get deployments,crds -n ${FLUX_NAMESPACE} -o name`)).toBe("");
   });
 });
+
+describeWithFlux("keelson import beside a parent that stays with Flux", (peers) => {
+  it("loses nothing if the steps are pasted before the edit of Git", { timeout: WITHIN_MS }, async () => {
+    const { plane, site, flux, newTerminal } = peers();
+    const terminal = newTerminal();
+    await site.publishChart(chart("db"));
+    await flux.apply(...["plain", "db"].map(volumeFor));
+    const children = {
+      "cluster/plain.yaml": flux.kustomization("plain", "./plain", { targetNamespace: "plain" }),
+      "cluster/db.yaml": flux.helmRelease({ name: "db", namespace: "db", chart: "db" }),
+    };
+    await site.commit({
+      ...Object.fromEntries(["plain", "db"].map((name) => [`cluster/ns-${name}.yaml`, namespaceNamed(name)])),
+      ...children,
+      ...inFolder("plain", manifests()),
+    });
+    await flux.apply(flux.kustomization("root", "./cluster"));
+    await flux.reconcile();
+    await flux.ready();
+    await flux.ready();
+    const before = await fingerprints(plane, ["plain", "db"]);
+    const managers = () => terminal.run("kubectl get kustomizations,helmreleases -A -o jsonpath={..metadata.uid}");
+    const uids = await managers();
+
+    const printed = await terminal.run("keelson import db kustomization/plain --addon-path addons", site.checkout);
+    const commands = printed.match(/(?<=^ {7})\S.*/gm) ?? [];
+    await terminal.attempt(commands.join("\n"), site.checkout);
+    await flux.reconcile();
+    expect(await managers()).toBe(uids);
+    await terminal.run(`git rm -q ${Object.keys(children).join(" ")}`, site.checkout);
+    await site.commit({});
+    await flux.reconcile();
+    await terminal.run(["set -e", ...commands.filter((each) => each.includes("kubectl delete"))].join("\n"));
+
+    expect(await terminal.run("kubectl get kustomizations,helmreleases -A -o jsonpath={..metadata.name}")).toBe("root");
+    expect(await fingerprints(plane, ["plain", "db"])).toEqual(before);
+    await terminal.run("keelson plan addons", site.checkout);
+  });
+});

@@ -27,7 +27,9 @@ export const importCommand: Command = {
     { args: "import --addon-path addons/", does: "import everything" },
     { args: "import coredns --repo https://charts.example.com --addon-path addons/", does: "import one" },
   ],
-  exitCodes: [{ code: EXIT.changes, meaning: "something differs from its package, or was not imported" }],
+  exitCodes: [
+    { code: EXIT.changes, meaning: "something differs or was not imported, apart from what another repository has" },
+  ],
   settings: "plan",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, allOf, operands: names }) {
@@ -54,8 +56,10 @@ export const importCommand: Command = {
     const report = await operations.importReleases(settings, request, io);
     const { printImport } = await import("../print/import.ts");
     printReport(host, options, { report, print: printImport });
-    // Another repository's Kustomizations and Applications are no failure of this run, unless they were asked for.
-    const units = (report.units ?? []).filter(({ isElsewhere }) => isElsewhere !== true || names.length > 0);
+    // Another repository's Kustomizations and Applications are no failure of this run, unless they are all that it was for.
+    const all = report.units ?? [];
+    const here = all.filter(({ isElsewhere }) => isElsewhere !== true);
+    const units = names.length > 0 || here.length + report.releases.length === 0 ? all : here;
     return [...report.releases, ...units].every(
       ({ outcome }) => outcome === "takes-over" || outcome === "needs-no-package",
     )

@@ -1,4 +1,4 @@
-import { SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS, SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { type ImportedRelease, type ImportReport, moves } from "../../operations/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { type ManagerSteps, named, type Step } from "./import-steps.ts";
@@ -13,7 +13,7 @@ interface Manager {
 
 /** The steps that hand Flux's Kustomizations and HelmReleases over, and remove Flux if nothing stays with it. */
 export function fluxSteps({ releases, units = [], flux }: ImportReport): ManagerSteps {
-  const { undeclared = [], instances = [], ageKeySecret, removal } = flux ?? {};
+  const { undeclared = [], parents = {}, instances = [], ageKeySecret, removal } = flux ?? {};
   const kustomizations = units.filter((each) => each.kind === "Kustomization" && moves(each));
   const helmReleases = parentsFirst(releases.filter(moves)).flatMap(({ controller }) =>
     controller?.kind === "HelmRelease" ? controller : [],
@@ -22,6 +22,8 @@ export function fluxSteps({ releases, units = [], flux }: ImportReport): Manager
   const isDeclared = ({ kind, namespace, name }: Manager): boolean =>
     !undeclared.includes(`${kind} ${namespace}/${name}`);
   const free = [...kustomizations, ...helmReleases].filter((each) => !isDeclared(each));
+  const onceRemoved = (each: Manager): string =>
+    deletionAfter(each, parents[`${each.kind} ${each.namespace}/${each.name}`]);
   return {
     stop: [
       [
@@ -50,16 +52,16 @@ export function fluxSteps({ releases, units = [], flux }: ImportReport): Manager
     ],
     cleanUp: [
       [
-        "When keelson status shows their packages in sync, delete these. They are suspended, so Flux deletes none of their objects. Git needs no edit.",
+        "When keelson status shows their packages in sync, delete these. They are suspended, so Flux deletes none of their objects. Nothing creates these again.",
         [...free, ...ofFlux].map(deletion),
       ],
       [
-        "When keelson status shows a Kustomization's package in sync, remove the Kustomization from Git, or its parent creates it again, and it takes its objects back. Then:",
-        kustomizations.filter(isDeclared).map(deletion),
+        "When keelson status shows a Kustomization's package in sync, remove the Kustomization from Git, or its parent creates it again, and it takes its objects back. These commands fail and delete nothing until the parent has applied that commit:",
+        kustomizations.filter(isDeclared).map(onceRemoved),
       ],
       [
-        "When helm list -A no longer shows a release, remove its HelmRelease from Git, or Flux installs it again. Keep its Namespace there, or Flux deletes that. Then:",
-        helmReleases.filter(isDeclared).map(deletion),
+        "When helm list -A no longer shows a release, remove its HelmRelease from Git, or Flux installs it again. Keep its Namespace there, or Flux deletes that. If a Kustomization declares it, its command fails and deletes nothing until that has applied the commit:",
+        helmReleases.filter(isDeclared).map(onceRemoved),
       ],
       [
         "Delete the charts that Flux has left behind. The full name keeps kubectl from deleting a HelmChart of k3s:",
@@ -80,6 +82,18 @@ function suspension(manager: Manager): string {
 
 function deletion(manager: Manager): string {
   return `kubectl delete ${manager.kind.toLowerCase()} ${named(manager)} --ignore-not-found`;
+}
+
+/**
+ * Deletes an object only if its parent's inventory can be read and lacks it. Otherwise the parent would create it again
+ * without the suspension, and its later removal from Git would delete the package's objects.
+ */
+function deletionAfter(manager: Manager, parent: Omit<Manager, "kind"> | undefined): string {
+  if (parent === undefined) return deletion(manager);
+  const { group } = MANAGER_KINDS[manager.kind === "HelmRelease" ? "HelmRelease" : "Kustomization"];
+  const id = [manager.namespace, manager.name, group, manager.kind].join("_");
+  const path = shellQuote(`{.status.inventory.entries[?(@.id=="${id}")].id}removed`);
+  return `kubectl get kustomization ${named(parent)} -o jsonpath=${path} | grep -qx removed && ${deletion(manager)}`;
 }
 
 /** The Namespace always stays: it may have objects of packages, stored releases, and the only copy of a key. */

@@ -79,7 +79,9 @@ export class Clone {
     if (root === undefined) throw new KeelsonError("NotFound", [`${written} is not in the clone`, ...notes].join("; "));
     const path = realpathSync(join(root, written));
     if (!isInside(path, root)) throw new KeelsonError("Refused", `${written} is outside ${root}`);
-    return { root, path, copies: this.#copies, notes };
+    const copied =
+      "the add-on directory is outside the clone, so its files are copied: edits of the originals no longer count";
+    return { root, path, copies: this.#copies, notes: this.#copies ? [...notes, copied] : notes };
   }
 
   /** A mirror has another URL, but the same commits. */

@@ -46,6 +46,8 @@ export interface Entry<T extends Imported = Imported> {
   readonly differences: readonly string[];
   /** The managers of its objects, its own included. */
   readonly managers: readonly OtherManager[];
+  /** Its objects that are not ready, as `KIND NAME`. */
+  readonly unready?: readonly string[];
   /** The other entries that it cannot move without, by id, each with the reason worded to follow "it". */
   readonly linked: ReadonlyMap<string, string>;
 }

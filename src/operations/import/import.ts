@@ -65,7 +65,13 @@ export async function importReleases(
     const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
     const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
     const excluded = unitEntries.some((each) => each.packages.length > 0) ? excludeOthers(snapshot, context) : [];
-    const warnings = [...selected.warnings, ...excluded, ...ofFlux, ...ofArgo];
+    const warnings = [
+      ...selected.warnings,
+      ...excluded,
+      ...awaited([...releaseEntries, ...unitEntries], dependencies),
+      ...ofFlux,
+      ...ofArgo,
+    ];
     return {
       ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
       ...(units.length > 0 && { units, clone: context.clone.folder }),
@@ -86,13 +92,14 @@ async function prepareAll({ context, releases, units, allUnits }: Selected): Pro
     const done = prepared.releases.length + prepared.units.length;
     context.io.progress(`importing ${name} (${done + 1} of ${releases.length + units.length})`);
   };
+  // A package that exists may have values that are encrypted for the key of any Kustomization.
+  const sops: Record<string, string> = {};
+  for (const unit of context.existing.length > 0 && releases.length > 0 ? allUnits : [])
+    Object.assign(sops, (await unit.inputs().catch(unlessUnreadable))?.sops);
   for (const listed of releases) {
     progress(idOf(listed));
     const hasTwin = releases.some((each) => each !== listed && each.name === listed.name);
-    // A package that exists may have values that are encrypted for the key of the release's Kustomization.
-    const parent = allUnits.find(({ children }) => children.map(context.idOfManager).includes(idOfRelease(listed)));
-    const inputs = await parent?.inputs().catch(unlessUnreadable);
-    prepared.releases.push(await prepareRelease(listed, { hasTwin, sops: inputs?.sops ?? {} }, context));
+    prepared.releases.push(await prepareRelease(listed, { hasTwin, sops }, context));
   }
   for (const unit of units) {
     progress(keyOf(unit));
@@ -164,6 +171,19 @@ function write<T extends Imported>(
     for (const other of cyclic) warnings.add(`it does not wait for ${other}, which needs it to become ready`);
   }
   return { ...entry, row: { ...entry.row, warnings: [...warnings] } };
+}
+
+/** Flux and Argo CD may count a dependency as met although it is not ready. Keelson would wait, with the old manager stopped. */
+function awaited(entries: readonly Entry[], dependencies: ReadonlyMap<string, Dependencies>): readonly string[] {
+  return entries.flatMap(({ packages, unready: [first, ...others] = [] }) => {
+    const own = packages.map(({ name }) => name);
+    const waiting = [...dependencies].flatMap(([name, { after }]) =>
+      after.some((each) => own.includes(each)) ? name : [],
+    );
+    if (first === undefined || waiting.length === 0) return [];
+    const objects = others.length === 0 ? first : `${first} and ${others.length} more`;
+    return `${own.join(", ")} is not ready (${objects}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after`;
+  });
 }
 
 /** The ids of the releases that a package has taken over already, while their HelmRelease is still there. */

@@ -70,6 +70,8 @@ export interface Comparison extends Partial<Pick<Awaited<ReturnType<typeof previ
   readonly differences: readonly string[];
   /** The managers that the take-over would wait for. */
   readonly managers: readonly OtherManager[];
+  /** The objects that are not ready, as `KIND NAME`. */
+  readonly unready?: readonly string[];
 }
 
 /** Compares a package with the release and the cluster, as its take-over and its next upgrade would. */
@@ -79,11 +81,11 @@ export async function compare(
   context: Term & Opening & { readonly helm: RenderSettings },
 ): Promise<Comparison> {
   try {
-    const { reasons, managers, next } = await withPackage(place, context, (found) =>
+    const { reasons, managers, unready, next } = await withPackage(place, context, (found) =>
       previewTakeOver(release, found, { ...context, settings: context.helm }),
     );
     const shown = next?.kind === "fails" ? { ...next, message: withoutDraftFolder(next.message) } : next;
-    return { differences: reasons, managers, next: shown };
+    return { differences: reasons, managers, unready, next: shown };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     return { differences: [`cannot be compared with the package: ${withoutDraftFolder(error.message)}`], managers: [] };

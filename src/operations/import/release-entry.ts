@@ -79,11 +79,15 @@ export async function prepareRelease(
     // A package would bring Argo CD and its Applications back. A release with nothing else is here only if it was named.
     const argo = argoInRelease(revision.manifest, namespace);
     const ofArgo = argo.isAll ? [] : argo.own;
-    const { packages, differences, managers, next, notes, ...kept } = await packaged(
-      withPatches(read, [...nesting.patches, ...deletionsOf(ofArgo)]),
-      surroundings,
-      context,
-    );
+    const {
+      packages,
+      differences,
+      managers,
+      unready = [],
+      next,
+      notes,
+      ...kept
+    } = await packaged(withPatches(read, [...nesting.patches, ...deletionsOf(ofArgo)]), surroundings, context);
     const copies = copiesOf(read).map((copy) => ({ name: copy.name, of: copy.of }));
     const isOtherTool = declared.controller === undefined && release.controller !== undefined;
     const warnings = [
@@ -99,7 +103,7 @@ export async function prepareRelease(
     ];
     const needsAdopt = release.controller !== undefined || release.storage !== namespace;
     const details = { needsAdopt, ...kept, ...(copies.length > 0 && { copies }), warnings };
-    return { ...links, row: { ...row, ...details }, packages, differences, managers };
+    return { ...links, row: { ...row, ...details }, packages, differences, managers, unready };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     const chart = "release" in listed ? listed.release.newest.chart.metadata : undefined;

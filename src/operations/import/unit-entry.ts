@@ -15,7 +15,7 @@ import { type Draft, type Drafted, keyOf, type Manager, type Unit, type UnitInpu
 const SHOWN_OBJECTS = 5;
 
 /** How one package compares with the cluster. */
-interface Compared extends Pick<Entry, "differences" | "managers"> {
+interface Compared extends Pick<Entry, "differences" | "managers" | "unready"> {
   readonly objects: readonly KubeObject[];
   /** Undefined if the package cannot be rendered. */
   readonly refs: readonly ObjectRef[] | undefined;
@@ -79,6 +79,7 @@ export async function prepareUnit(unit: Unit, context: Context): Promise<Entry<I
       packages: parts.flatMap((each) => each.packages),
       differences: parts.flatMap((each) => each.differences),
       managers: parts.flatMap((each) => each.managers),
+      unready: parts.flatMap((each) => each.unready ?? []),
       linked: new Map([
         ...(unit.runs ?? []).map(
           (each) => [keyOf(each), `installs Argo CD, which ${keyOf(each)} still needs`] as const,
@@ -133,9 +134,9 @@ async function compare(place: PackagePlace, inputs: UnitInputs, context: Context
   try {
     return await withPackage(place, { ...context, inputs }, async (found) => {
       const previewing = { ...context, settings: context.helm };
-      const { render, refs, reasons, managers } = await previewObjects(found, isExpected, previewing);
+      const { render, reasons, ...compared } = await previewObjects(found, isExpected, previewing);
       const trees = render.objects.map(({ body }) => parseJson(body) as KubeObject);
-      return { objects: inNamespace(trees, found.descriptor.metadata.namespace), refs, differences: reasons, managers };
+      return { objects: inNamespace(trees, found.descriptor.metadata.namespace), ...compared, differences: reasons };
     });
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;

@@ -1,6 +1,7 @@
 import { systemClock } from "../../../async/index.ts";
 import type { Render } from "../../../history/index.ts";
 import { type ObjectRef, parseApiVersion } from "../../../object/index.ts";
+import { readinessOf } from "../../../readiness/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { renderManifests, type ValidPackage } from "../../../source/index.ts";
@@ -9,6 +10,7 @@ import type { HelmRelease } from "./helm-release.ts";
 import type { NextUpgrade } from "./next-upgrade.ts";
 import { type OtherManager, otherManagersOf } from "./other-managers.ts";
 import type { TakeOverContext } from "./take-over-candidate.ts";
+import type { Located } from "./take-over-managers.ts";
 
 type Previewing = Term & { readonly settings: RenderSettings };
 type Output = Pick<Render, "objects" | "hooks">;
@@ -19,6 +21,8 @@ interface TakeOverPreview {
   readonly reasons: readonly string[];
   /** The managers that the take-over would wait for. */
   readonly managers: readonly OtherManager[];
+  /** The objects that are not ready now, as `KIND NAME`. */
+  readonly unready: readonly string[];
   /** Undefined if no revision is deployed. */
   readonly next: NextUpgrade | undefined;
 }
@@ -35,12 +39,13 @@ export async function previewTakeOver(
   const { upgradeReasons } = await import("./take-over.ts");
   const { nextUpgrade } = await import("./next-upgrade.ts");
   const context = await contextOf(found, previewing);
-  const compared = await upgradeReasons(release, found, context);
-  return { ...compared, next: release.deployed && (await nextUpgrade(release.deployed, found, context)) };
+  const { runs, ...compared } = await upgradeReasons(release, found, context);
+  const next = release.deployed && (await nextUpgrade(release.deployed, found, context));
+  return { ...compared, unready: unreadyAmong(runs), next };
 }
 
 /** What would become of objects without a Helm release if a package took them over. */
-interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers"> {
+interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers" | "unready"> {
   readonly render: Output;
   /** The package's objects, with the namespaces that they get. */
   readonly refs: readonly ObjectRef[];
@@ -77,6 +82,7 @@ export async function previewObjects(
   return {
     render,
     refs: runs.map(refOfRun),
+    unready: unreadyAmong(runs),
     reasons: changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`],
     managers: await otherManagersOf(markedAmong(runs), context),
   };
@@ -86,6 +92,12 @@ export async function previewObjects(
 export async function previewRender(found: ValidPackage, previewing: Previewing): Promise<Output> {
   if (found.tree === undefined) return { objects: renderManifests(found), hooks: [] };
   return (await contextOf(found, previewing)).renders.first(false);
+}
+
+function unreadyAmong(runs: readonly Located[]): readonly string[] {
+  return runs.flatMap(({ object, live }) =>
+    live === undefined || readinessOf(live).kind === "Current" ? [] : `${object.kind} ${object.name}`,
+  );
 }
 
 async function contextOf(found: ValidPackage, { settings, client, signal }: Previewing): Promise<TakeOverContext> {

@@ -41,7 +41,7 @@ export async function requireNoOtherManager(
   );
   throw new KeelsonError(
     "Refused",
-    `package ${name} waits for another manager, and nothing was written; keelson adopt helm/${name} --ignore-manager would skip the wait. ${all.join(" ; ")}`,
+    `package ${name} waits for another manager, and nothing was written. Skipping the wait, as keelson adopt helm/${name} --ignore-manager does, lets that manager delete its objects. ${all.join(" ; ")}`,
   );
 }
 

@@ -87,13 +87,17 @@ export async function upgradeReasons(
   release: HelmRelease,
   found: ValidPackage,
   context: TakeOverContext,
-): Promise<{ readonly reasons: readonly string[]; readonly managers: readonly OtherManager[] }> {
+): Promise<{
+  readonly reasons: readonly string[];
+  readonly managers: readonly OtherManager[];
+  readonly runs: readonly DryRun[];
+}> {
   const plain = { ...release, controller: undefined, storage: release.newest.namespace };
   const { obstacles, runs } = await fromRelease(plain, found, context);
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
   if (failure !== undefined) throw failure;
   const changes = runs.flatMap((run) => run.changes);
-  return { reasons: reasonsOf(obstacles, changes), managers: await otherManagersOf(markedAmong(runs), context) };
+  return { runs, reasons: reasonsOf(obstacles, changes), managers: await otherManagersOf(markedAmong(runs), context) };
 }
 
 /**

@@ -23,6 +23,8 @@ const WORKING = [
 export interface FluxRemains {
   /** The Kustomizations and HelmReleases that move, and that no running Kustomization creates again, as `KIND NAMESPACE/NAME`. */
   readonly undeclared: readonly string[];
+  /** For those that a Kustomization which stays declares: that Kustomization, by the same key. */
+  readonly parents: Readonly<Record<string, ReleaseName>>;
   /** The FluxInstances that would undo the suspension of their Kustomization. */
   readonly instances: readonly ReleaseName[];
   /** The Secret in `keelson-system` with the age keys that the packages need. */
@@ -43,7 +45,7 @@ export async function fluxRemains(
   const keys = moving.some(({ copies = [] }) => copies.some(({ name }) => name === AGE_SECRET)) && {
     ageKeySecret: AGE_SECRET,
   };
-  const flux = { undeclared: [], instances: [], ...keys };
+  const flux = { undeclared: [], parents: {}, instances: [], ...keys };
   try {
     Object.assign(flux, await declarersOf(outcome));
     const { warnings: more, ...removal } = await removalOf(outcome);
@@ -63,12 +65,20 @@ async function managersOf({ cluster }: Outcome): Promise<readonly (Manager & { r
   return [...(await of("Kustomization")), ...(await of("HelmRelease"))];
 }
 
-async function declarersOf(outcome: Outcome): Promise<Pick<FluxRemains, "undeclared" | "instances">> {
+async function declarersOf(outcome: Outcome): Promise<Pick<FluxRemains, "undeclared" | "parents" | "instances">> {
   const all = await managersOf(outcome);
   const moving = all.filter(outcome.moves);
-  const undeclared = moving.filter(({ kind, object }) => {
+  const parentOf = (object: KubeObject): Manager | undefined => {
     const owner = ownerOf(object);
-    const parent = owner && all.find((each) => keyOf(each) === keyOf({ ...owner, kind: "Kustomization" }));
+    return owner && all.find((each) => keyOf(each) === keyOf({ ...owner, kind: "Kustomization" }));
+  };
+  const parents = moving.flatMap((each) => {
+    const parent = parentOf(each.object);
+    if (parent === undefined || outcome.moves(parent)) return [];
+    return [[keyOf(each), { namespace: parent.namespace, name: parent.name }] as const];
+  });
+  const undeclared = moving.filter(({ kind, object }) => {
+    const parent = parentOf(object);
     // A root is created by hand, but a HelmRelease without a parent may come from any tool.
     const isRoot = kind === "Kustomization" && !managerMarksOf(object)?.some((each) => each.kind === "Application");
     return parent === undefined ? isRoot : outcome.moves(parent);
@@ -77,7 +87,7 @@ async function declarersOf(outcome: Outcome): Promise<Pick<FluxRemains, "undecla
     const [name, namespace] = ["name", "namespace"].map((key) => metadata.labels?.[`${FLUX_INSTANCE.group}/${key}`]);
     return name === undefined || namespace === undefined ? [] : { name, namespace };
   });
-  return { undeclared: undeclared.map(keyOf), instances };
+  return { undeclared: undeclared.map(keyOf), parents: Object.fromEntries(parents), instances };
 }
 
 async function removalOf(
