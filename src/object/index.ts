@@ -123,7 +123,6 @@ export {
   refKey,
   refOf,
 } from "./ref.ts";
-export { replaceParentPatches } from "./replace-parent.ts";
 export type {
   Digest,
   GroupKind,

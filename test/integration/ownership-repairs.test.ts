@@ -8,10 +8,10 @@ import {
   migrateApiVersion,
   ownedRecord,
   releasePatch,
-  replaceParentPatches,
   takeOver,
   trackingReliable,
 } from "../../src/object/index.ts";
+import { replaceParentPatches } from "../../src/object/replace-parent.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Api, type ApiAnswer } from "./ownership-fuzz/api.ts";
 
