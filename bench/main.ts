@@ -112,6 +112,10 @@ async function run(settings: Settings): Promise<void> {
   for (const group of GROUPS) {
     const parts = group.parts.filter((part) => settings.parts.includes(part));
     if (parts.length === 0) continue;
+    if ((group.startsPeers || parts.includes("public-charts")) && process.env.KEELSON_BENCH_ADDONS === undefined) {
+      progress(`${parts.join(",")}: not measured, because KEELSON_BENCH_ADDONS is not set`);
+      continue;
+    }
     if (group.startsPeers && !isIsolated()) {
       await runIsolated(parts, settings).catch((error: unknown) => fail(`--only ${parts.join(",")}`, error));
       continue;

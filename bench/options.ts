@@ -83,7 +83,7 @@ cores, and the default parts about three hours in all.
 
 KEELSON_BENCH_PROGRAM names the bin/keelson of another build to measure; its results are only printed.
 KEELSON_BENCH_ADDONS names a directory with a folder for each add-on of bench/public-origins.ts, which has its chart
-archive, its manifest, or its folder config. Without it, controllers* and public-charts fetch the pinned commits once.
+archive, its manifest, or its folder config. The parts controllers* and public-charts are skipped without it.
 KEELSON_BENCH_CHARTS names a directory of charts to use instead of the example chart.
 KEELSON_BENCH_RELEASES names a directory of release manifests, one YAML file per project, for the part releases.
 `;

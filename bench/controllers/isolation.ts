@@ -13,10 +13,10 @@ export function isIsolated(): boolean {
   return process.env.KEELSON_ISOLATED_NETWORK === readlinkSync("/proc/self/ns/net");
 }
 
-/** Runs parts in a new process with the same flags. That reaches no other host, so whatever it needs is fetched first. */
+/** Runs parts in a new process with the same flags. That reaches no other host, so the peers are installed first. */
 export async function runIsolated(parts: readonly PartName[], settings: Settings): Promise<void> {
   const isFew = settings.isQuick || parts.every((part) => part === "controllers-few");
-  findPublicAddons(isFew ? FEW_ADDONS : ALL_ADDONS, settings);
+  findPublicAddons(isFew ? FEW_ADDONS : ALL_ADDONS);
   for (const peer of new Set(settings.controllers.map((id) => (id === "argo" ? id : "flux")))) run("programs", [peer]);
   run("isolated", [
     process.execPath,

@@ -58,14 +58,14 @@ What is not equal:
 - The comparison of the end states leaves out each tool's labels and annotations, Namespaces' metadata, generated passwords and certificates, values that the API server allocates, and trailing newlines. Those differ if a template ends in a block scalar without a newline, as Velero's \`repo-maintenance\` does: Helm 4 adds one, but not with a post-renderer, which Flux always uses.`;
 
 export async function measureControllers(settings: Settings): Promise<readonly Section[]> {
-  const addons = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS, settings);
+  const addons = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS);
   const outcomes = await runAll({ addons, idleSeconds: 0, hasChanges: true }, settings.controllers, settings);
   const method = `${describeLoad(outcomes, addons.length)} ${describeFloor(outcomes)}\n\n${METHOD}`;
   return [{ part: "controllers", title: "Beside Flux and Argo CD", ...report(outcomes, method, ROWS) }];
 }
 
 export async function measureIdleControllers(settings: Settings): Promise<readonly Section[]> {
-  const addons = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS, settings);
+  const addons = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS);
   const idleSeconds = settings.isQuick ? settings.steadySeconds : 200;
   // Tuning changes none of Flux's intervals.
   const ids = settings.controllers.filter((id) => id !== "flux-tuned");
@@ -76,7 +76,7 @@ export async function measureIdleControllers(settings: Settings): Promise<readon
 }
 
 export async function measureFewControllers(settings: Settings): Promise<readonly Section[]> {
-  const addons = findPublicAddons(FEW_ADDONS, settings);
+  const addons = findPublicAddons(FEW_ADDONS);
   const idleSeconds = settings.steadySeconds;
   const outcomes = await runAll({ addons, idleSeconds, hasChanges: true }, settings.controllers, settings);
   const method = `${describeLoad(outcomes, addons.length)} ${describeFloor(outcomes)} The idle phase lasts ${idleSeconds} s. The method is that of the first section.`;

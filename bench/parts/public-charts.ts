@@ -23,7 +23,7 @@ interface Sample {
 }
 
 export async function measurePublicCharts(settings: Settings): Promise<readonly Section[]> {
-  const all = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS, settings);
+  const all = findPublicAddons(settings.isQuick ? FEW_ADDONS : ALL_ADDONS);
   const addons = all.filter(({ archive }) => archive !== undefined);
   const own: Sample[] = [];
   const helm: Sample[] = [];
