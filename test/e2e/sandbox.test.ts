@@ -273,7 +273,8 @@ describe("keelson demo", () => {
       },
     );
 
-    expect(keelson("status", "--kubeconfig", path).stdout).toContain("converged");
+    // The status is written a moment after the demo's last change.
+    await eventually("it has converged", () => keelson("status", "--kubeconfig", path).stdout.includes("converged"));
     child.kill("SIGINT");
     expect(await ended).toBe(0);
     expect(existsSync(path)).toBe(false);
