@@ -10,6 +10,7 @@ export { abortError, fired, linkedController, throwIfAborted, waitFor, withTimeo
 export { Backoff, type BackoffOptions } from "./backoff.ts";
 export { type Clock, systemClock } from "./clock.ts";
 export { formatDuration, millisecondsOf } from "./duration.ts";
+export { killGroup } from "./kill-group.ts";
 export { Limiter } from "./limiter.ts";
 export { ManualClock } from "./manual-clock.ts";
 export { Signal } from "./signal.ts";

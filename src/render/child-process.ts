@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
-import { abortError, throwIfAborted } from "../async/index.ts";
+import { abortError, killGroup, throwIfAborted } from "../async/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { Environment } from "../kube/index.ts";
 
@@ -114,14 +114,6 @@ function errorIn(stderr: string): string {
     .replace(/^Error: /, "")
     .replace(/^Use --debug flag.*$/m, "")
     .trim();
-}
-
-function killGroup(leader: number | undefined): void {
-  try {
-    if (leader !== undefined) process.kill(-leader, "SIGKILL");
-  } catch {
-    // All its processes have ended.
-  }
 }
 
 /** Linux lists a child under the thread that started it. */

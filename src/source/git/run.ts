@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { pipeline } from "node:stream/promises";
-import { abortError, throwIfAborted } from "../../async/index.ts";
+import { abortError, killGroup, throwIfAborted } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 
 /** Environment variables. */
@@ -80,12 +80,4 @@ export function run({ program, args, env, input = [], onOutput }: Run, signal: A
       else reject(failure);
     });
   });
-}
-
-function killGroup(leader: number | undefined): void {
-  try {
-    if (leader !== undefined) process.kill(-leader, "SIGKILL");
-  } catch {
-    // All its processes have ended.
-  }
 }
