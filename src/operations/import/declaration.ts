@@ -107,6 +107,14 @@ export class ClusterObjects {
   }
 }
 
+/** An error handler that returns `fallback` if Keelson lacks the permission. */
+export function unlessForbidden<T>(fallback: T): (error: unknown) => T {
+  return (error) => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    return fallback;
+  };
+}
+
 /** The field at a path such as `spec.chart`. */
 export function valueAt(value: unknown, path: string): unknown {
   return path.split(".").reduce(fieldOf, value);

@@ -3,13 +3,14 @@ import type { Settings } from "../../config/index.ts";
 import { describeManager, findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
 import { isKeelsonError, messageOf } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
-import { releaseNameOf, requireLocalPath } from "../../source/index.ts";
+import { releaseOf, requireLocalPath } from "../../source/index.ts";
 import { install } from "../add/files.ts";
 import { loadVariants } from "../offline/environment-files.ts";
 import { type ArgoRemains, argoRemains } from "./applications/remains.ts";
-import { valueAt } from "./declaration.ts";
+import { unlessForbidden, valueAt } from "./declaration.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
+import { firstOf } from "./first-of.ts";
 import { type FluxRemains, fluxRemains } from "./kustomizations/remains.ts";
 import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
 import { describeReaders } from "./read-by-manager.ts";
@@ -136,7 +137,7 @@ function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyM
   };
   const all = new Map<string, Ordered>();
   for (const found of existing.flatMap((each) => (each.kind === "valid" ? each : []))) {
-    const id = idOfRelease({ name: releaseNameOf(found.descriptor), namespace: found.descriptor.metadata.namespace });
+    const id = idOfRelease(releaseOf(found.descriptor));
     if (found.descriptor.spec.chart !== undefined)
       all.set(id, { ...partsOf(id, [found]), needs: [], children: [], covers: [] });
   }
@@ -178,24 +179,20 @@ function write<T extends Imported>(
 
 /** Flux and Argo CD may count a dependency as met although it is not ready. Keelson would wait, with the old manager stopped. */
 function awaited(entries: readonly Entry[], dependencies: ReadonlyMap<string, Dependencies>): readonly string[] {
-  return entries.flatMap(({ packages, unready: [first, ...others] = [] }) => {
+  return entries.flatMap(({ packages, unready = [] }) => {
     const own = packages.map(({ name }) => name);
     const waiting = [...dependencies].flatMap(([name, { after }]) =>
       after.some((each) => own.includes(each)) ? name : [],
     );
-    if (first === undefined || waiting.length === 0) return [];
-    const objects = others.length === 0 ? first : `${first} and ${others.length} more`;
-    return `${own.join(", ")} is not ready (${objects}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after`;
+    if (unready.length === 0 || waiting.length === 0) return [];
+    return `${own.join(", ")} is not ready (${firstOf(unready, 1)}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after`;
   });
 }
 
 /** The ids of the releases that a package has taken over already, while their HelmRelease is still there. */
 async function movedEarlier(context: Context): Promise<readonly string[]> {
   const { cluster, existing } = context;
-  const helmReleases = await cluster.list(MANAGER_KINDS.HelmRelease).catch((error: unknown) => {
-    if (!isKeelsonError(error, "Forbidden")) throw error;
-    return [];
-  });
+  const helmReleases = await cluster.list(MANAGER_KINDS.HelmRelease).catch(unlessForbidden([]));
   const releases = helmReleases.filter((each) => valueAt(each, "spec.suspend") === true).map(releaseOfHelmRelease);
   const moved: string[] = [];
   for (const release of releases.filter((each) => packageOfRelease(each, existing) !== undefined))

@@ -8,11 +8,10 @@ import { DESCRIPTOR_FILE, type FoundPackage, type ValidPackage } from "../../sou
 import { Elsewhere } from "./clone.ts";
 import { filesOf, IMPORTED_ANNOTATION, ownSecret } from "./draft-files.ts";
 import { type Context, type Entry, failed, inNamespace, planPackage, secretOfExisting } from "./entry.ts";
+import { firstOf } from "./first-of.ts";
 import { DRAFT_FOLDER, type PackagePlace, withoutDraftFolder, withPackage } from "./open-package.ts";
 import type { ImportedUnit } from "./report.ts";
 import { type Draft, type Drafted, keyOf, type Manager, type Unit, type UnitInputs } from "./unit.ts";
-
-const SHOWN_OBJECTS = 5;
 
 /** How one package compares with the cluster. */
 interface Compared extends Pick<Entry, "differences" | "managers" | "unready"> {
@@ -158,7 +157,6 @@ function leftBehind({ inventory }: Unit, parts: readonly Packaged[], { clone }: 
   const isNew = parts.every(({ packages }) => packages.every(({ files }) => files !== undefined));
   if (isNew && left.length === inventory.length)
     throw new Elsewhere(`the files in ${clone.folder} have none of the objects that it runs`);
-  const shown = left.slice(0, SHOWN_OBJECTS).map(({ kind, name }) => `${kind} ${name}`);
-  const more = left.length > SHOWN_OBJECTS ? ` and ${left.length - SHOWN_OBJECTS} more` : "";
-  return [`these objects are not in its files, so they will stay without a manager: ${shown.join(", ")}${more}`];
+  const shown = firstOf(left.map(({ kind, name }) => `${kind} ${name}`));
+  return [`these objects are not in its files, so they will stay without a manager: ${shown}`];
 }

@@ -3,9 +3,9 @@
 import { withoutCredentials } from "../../../log/index.ts";
 import { managerMarksOf } from "../../../object/index.ts";
 import { Elsewhere } from "../clone.ts";
-import { type ClusterObjects, textAt } from "../declaration.ts";
+import { type ClusterObjects, textAt, unlessForbidden } from "../declaration.ts";
 import type { Application } from "./application.ts";
-import { listIn, readEach, unlessForbidden } from "./reading.ts";
+import { listIn, readEach } from "./reading.ts";
 
 const IN_CLUSTER = /^https:\/\/kubernetes\.default(?:\.svc(?:\.cluster\.local)?)?(?::443)?\/?$/;
 const CHECKED_OBJECTS = 10;

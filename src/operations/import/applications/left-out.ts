@@ -2,6 +2,7 @@
 
 import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
+import { firstOf } from "../first-of.ts";
 import { itemsOf } from "./application.ts";
 import { isArgoResource, isController, type Labelled } from "./own-objects.ts";
 
@@ -36,7 +37,7 @@ export function hooksOutsideSync(
   if (needed.length > 0)
     throw new KeelsonError(
       "Refused",
-      `it has hooks that Argo CD runs at each sync, and Keelson would not: ${firstOf(needed.map(describeHook))}. Remove them, or make them Helm hooks of a chart`,
+      `it has hooks that Argo CD runs at each sync, and Keelson would not: ${firstOf(needed.map(describeHook), SHOWN_OBJECTS)}. Remove them, or make them Helm hooks of a chart`,
     );
   return [...objects, ...helmHooks].filter((each) => has(each, HOOK, OUTSIDE_SYNC) && !has(each, HOOK, IN_SYNC));
 }
@@ -54,7 +55,12 @@ export function describeOwn(own: readonly Labelled[]): readonly string[] {
     ...(isInstallation ? [`Argo CD's own installation is left out (${own.length - listed.length} objects)`] : []),
     ...(listed.length === 0
       ? []
-      : [`Argo CD's own objects are left out: ${firstOf(listed.map(({ kind, name }) => `${kind} ${name}`))}`]),
+      : [
+          `Argo CD's own objects are left out: ${firstOf(
+            listed.map(({ kind, name }) => `${kind} ${name}`),
+            SHOWN_OBJECTS,
+          )}`,
+        ]),
   ];
 }
 
@@ -67,9 +73,4 @@ function describeHook(hook: KubeObject): string {
   const { name, generateName } = hook.metadata;
   const events = eventsOf(hook, HOOK).length > 0 ? eventsOf(hook, HOOK) : eventsOf(hook, HELM_HOOK);
   return `${hook.kind} ${name ?? generateName} (${events.join(",")})`;
-}
-
-function firstOf(items: readonly string[]): string {
-  const more = items.length - SHOWN_OBJECTS;
-  return items.slice(0, SHOWN_OBJECTS).join(", ") + (more > 0 ? ` and ${more} more` : "");
 }

@@ -2,9 +2,9 @@
 
 import { KeelsonError } from "../../../errors/index.ts";
 import { fieldOf } from "../../../object/index.ts";
-import { listAt, mappingAt, textAt, valueAt } from "../declaration.ts";
+import { listAt, mappingAt, textAt, unlessForbidden, valueAt } from "../declaration.ts";
 import { parseDocuments } from "../values-text.ts";
-import { listIn, unlessForbidden } from "./reading.ts";
+import { listIn } from "./reading.ts";
 import type { Building } from "./source.ts";
 
 const ONLY_KUSTOMIZE =

@@ -1,9 +1,9 @@
 // Reads Argo CD's objects from the cluster.
 
 import { Limiter } from "../../../async/index.ts";
-import { isKeelsonError } from "../../../errors/index.ts";
 import type { GroupKind, KubeObject, ObjectRef } from "../../../object/index.ts";
 import type { ClusterObjects } from "../declaration.ts";
+import { unlessForbidden } from "../declaration.ts";
 import { APPLICATION, APPLICATION_SET, applicationOf, PROJECT } from "./application.ts";
 import { Family } from "./family.ts";
 
@@ -52,12 +52,4 @@ export async function listIn(
   const all: KubeObject[] = [];
   for await (const { objects } of client.list(resource, options)) all.push(...objects);
   return all;
-}
-
-/** An error handler that returns `fallback` if Keelson lacks the permission. */
-export function unlessForbidden<T>(fallback: T): (error: unknown) => T {
-  return (error) => {
-    if (!isKeelsonError(error, "Forbidden")) throw error;
-    return fallback;
-  };
 }

@@ -2,7 +2,8 @@
 
 import { isKeelsonError } from "../../../errors/index.ts";
 import { managerMarksOf, PACKAGE_LABEL, refKey } from "../../../object/index.ts";
-import { type ClusterObjects, listAt } from "../declaration.ts";
+import { type ClusterObjects, listAt, unlessForbidden } from "../declaration.ts";
+import { firstOf } from "../first-of.ts";
 import { idOf, type ReleaseName } from "../releases.ts";
 import type { Outcome } from "../report.ts";
 import { keyOf } from "../unit.ts";
@@ -10,7 +11,7 @@ import type { Application } from "./application.ts";
 import type { Family, Member } from "./family.ts";
 import { type GuardedObject, guardedOf } from "./guard.ts";
 import { isArgoResource } from "./own-objects.ts";
-import { readFamily, unlessForbidden } from "./reading.ts";
+import { readFamily } from "./reading.ts";
 import { type ArgoRemoval, ownReleasesOf, removalOf } from "./removal.ts";
 
 /** An Application that moves, or an ApplicationSet that is deleted. */
@@ -124,9 +125,7 @@ function isSame(a: ReleaseName & { readonly kind: string }, b: typeof a): boolea
 
 function describeStaying(staying: readonly Application[]): string | undefined {
   if (staying.length === 0) return undefined;
-  const more = staying.length > 5 ? ` and ${staying.length - 5} more` : "";
-  const names = staying.slice(0, 5).map(({ name }) => name);
-  return `Argo CD is still needed for ${names.join(", ")}${more}, so the steps do not remove it`;
+  return `Argo CD is still needed for ${firstOf(staying.map(({ name }) => name))}, so the steps do not remove it`;
 }
 
 function withoutPermission(error: unknown): string {

@@ -1,8 +1,7 @@
 // Reads the keys with which Flux decrypts a Kustomization's files.
 
-import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeObject } from "../../../object/index.ts";
-import { textAt, valueAt } from "../declaration.ts";
+import { textAt, unlessForbidden, valueAt } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../releases.ts";
 import type { UnitInputs } from "../unit.ts";
 import { nameOf, type Survey } from "./survey.ts";
@@ -37,7 +36,7 @@ export async function readKeys(
   const keys = new Map<string, readonly string[]>();
   for (const each of all.flatMap((one) => secretOf(one.object) ?? []))
     if (!keys.has(idOf(each)))
-      keys.set(idOf(each), await cluster.data("Secret", each).then(ageKeysIn, unlessForbidden));
+      keys.set(idOf(each), await cluster.data("Secret", each).then(ageKeysIn, unlessForbidden([])));
   const text = `${[...new Set([...keys.values()].flat())].join("\n")}\n`;
   const of = [...keys].flatMap(([id, found]) => (found.length > 0 ? id : [])).join(", ");
   const copy = { kind: "Secret", name: AGE_SECRET, of, data: new Map([[AGE_ENTRY, text]]) } as const;
@@ -51,9 +50,4 @@ function secretOf(kustomization: KubeObject): ReleaseName | undefined {
 
 function ageKeysIn(data: ReadonlyMap<string, string>): readonly string[] {
   return [...data].flatMap(([name, text]) => (name.endsWith(".agekey") ? text.trim() : []));
-}
-
-function unlessForbidden(error: unknown): readonly string[] {
-  if (!isKeelsonError(error, "Forbidden")) throw error;
-  return [];
 }

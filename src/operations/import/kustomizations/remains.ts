@@ -3,6 +3,7 @@
 import { MANAGER_KINDS } from "../../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import { type KubeObject, managerMarksOf, parseApiVersion } from "../../../object/index.ts";
+import { firstOf } from "../first-of.ts";
 import { idOf, type ReleaseName } from "../releases.ts";
 import { moves, type Outcome } from "../report.ts";
 import { keyOf, type Manager } from "../unit.ts";
@@ -12,7 +13,6 @@ import { leftWithFlux } from "./left-with-flux.ts";
 import { fluxChartOf } from "./own-objects.ts";
 import { nameOf, ownerOf } from "./survey.ts";
 
-const SHOWN = 5;
 /** The kinds that still do work that Keelson does not. The removal of a ResourceSet deletes its objects. */
 const WORKING = [
   { group: "image.toolkit.fluxcd.io", kind: "ImageUpdateAutomation" },
@@ -106,10 +106,7 @@ async function removalOf(
     staying.push(
       ...objects.filter(needsFlux).map((each) => `${each.kind} ${each.metadata.name} of the package ${name}`),
     );
-  if (staying.length > 0) {
-    const more = staying.length > SHOWN ? ` and ${staying.length - SHOWN} more` : "";
-    return { warnings: [`Flux stays installed for ${staying.slice(0, SHOWN).join(", ")}${more}`] };
-  }
+  if (staying.length > 0) return { warnings: [`Flux stays installed for ${firstOf(staying)}`] };
   const alerts = await cluster.list({ group: "notification.toolkit.fluxcd.io", kind: "Alert" });
   const warnings = alerts.length === 0 ? [] : ["Flux's Alerts end with Flux: alert on Keelson's metrics instead"];
   return { removal: await readInstallation(cluster), warnings };
