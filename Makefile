@@ -65,7 +65,7 @@ test-all: build-program test-setup ## the suites on real control planes, in thei
 	npm run test:all -- $(call REPORTERS,test-all)
 
 .PHONY: test-nightly test-setup test-contracts test-cluster test-programs check-workflows
-test-nightly: ## every suite at full size and with a random seed (or SEED), and 5,000 (or HISTORIES) simulated histories
+test-nightly: ## every suite at full size and with a random seed (or SEED), and 300 (or HISTORIES) simulated histories
 	tools/test-nightly $(SEED)
 
 test-setup: control-plane-where-possible test-programs image-tools-where-possible monitoring-tools-where-possible chromium-where-possible ## build and install the programs that test-all needs
