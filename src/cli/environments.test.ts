@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { CONFIG_MAPS, namesOf } from "../controllers/addon/index.ts";
-import { folderOf } from "../render/packages.case.ts";
+import { chartOf, folderOf, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { checkout, cluster } from "./environments.case.ts";
 
 const map = (data: object, labels = "") =>
@@ -169,6 +169,31 @@ describe("a cluster", () => {
       err: expect.stringContaining("cp-2 runs a release"),
     });
     expect((await run("environment")).out).toContain("not chosen yet");
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("an override of a chart's object", () => {
+  const chart = (name: string) =>
+    inFolder("web", {
+      ...chartOf(map({ a: "base" }).replace("name: app", `name: ${name}`)),
+      "keelson.yaml": "apiVersion: keelson.dev/v1alpha1\nkind: Addon\nmetadata: {name: web}\nspec: {chart: chart}\n",
+    });
+
+  it("is warned of by the plan and the apply that rename its target, and not by those that restore it", async () => {
+    const { run, write, warnings } = await cluster({ ...chart("app"), "_environments/eu/app.yaml": map({ a: "eu" }) });
+    const warningsOf = async (line: string) => {
+      const before = warnings.length;
+      await run(`${line} DIR --environment eu`);
+      return warnings.slice(before);
+    };
+    const lost = [expect.stringMatching(/eu\/app.yaml:1.*ConfigMap default\/app is not in any add-on/)];
+    expect([await warningsOf("plan"), await warningsOf("apply")]).toEqual([[], []]);
+
+    write(chart("renamed"));
+    expect([await warningsOf("plan"), await warningsOf("apply")]).toEqual([lost, lost]);
+
+    write(chart("app"));
+    expect([await warningsOf("plan"), await warningsOf("apply")]).toEqual([[], []]);
   });
 });
 

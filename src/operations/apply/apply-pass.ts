@@ -31,6 +31,7 @@ import {
   type PassPorts,
   readInputs,
   untilSettled,
+  warnOfOverrides,
 } from "./open-loop.ts";
 import { reportPlan } from "./plan-pass.ts";
 import { requireElection } from "./require-election.ts";
@@ -240,6 +241,7 @@ async function execute(opened: OpenLoop, execution: Execution): Promise<ApplyRep
     if (stop.aborted) await loop.end({ client, signal: AbortSignal.timeout(RELEASE_WITHIN_MS) });
   });
   await finish(opened, options, term);
+  warnOfOverrides(opened, log);
   return reportApply(opened, { planned, awaitsReadiness: waitMs !== undefined, log });
 }
 

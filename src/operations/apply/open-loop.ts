@@ -244,12 +244,17 @@ export async function openLoop(
       return required(parts.pipeline.current);
     },
   };
-  for (const { file, line, message } of overridesReport(opened.directory).overrides?.warnings ?? [])
-    log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
   if (parts.keeper.readError !== undefined) throw new KeelsonError("Unreadable", parts.keeper.readError);
   await parts.engine.sync(signal);
   if (mode === "plan" || options.isBound === true) await preview(loop, { client, clock, signal });
+  if (mode === "plan") warnOfOverrides(opened, log);
   return opened;
+}
+
+/** Call this after the renders: only a package's new objects show whether an override still has its target. */
+export function warnOfOverrides({ parts }: OpenLoop, log: PassPorts["log"]): void {
+  for (const { file, line, message } of overridesReport(parts.pipeline.current).overrides?.warnings ?? [])
+    log.warn("{file}: {problem}", { file: `${file}:${line}`, problem: message });
 }
 
 /** Runs the loop on a copy of the state. */
