@@ -26,7 +26,7 @@ const EMBEDDED = ["test/e2e/{command-line,sandbox,package}.test.ts"];
 
 const config: ViteUserConfig = defineConfig({
   test: {
-    // Suites that use a control plane override this with --maxWorkers=3. Their tests spend much time waiting, so two
+    // `make test` and `make test-all` override this with --maxWorkers=3. Their tests spend much time waiting, so two
     // workers would leave a core idle.
     maxWorkers: 2,
     sequence: { sequencer: LongFilesFirst },

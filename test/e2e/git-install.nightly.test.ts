@@ -62,7 +62,7 @@ it("npm installs the program, the library and its types from a git URL", { timeo
 
   const modules = join(repositoryRoot, "node_modules");
   const types = ["--types", "node", "--typeRoots", join(modules, "@types"), "--skipLibCheck"];
-  await run(project, join(modules, ".bin/tsc"), "--strict", "--module", "nodenext", ...types, "main.ts");
+  await run(project, join(modules, "typescript/bin/tsc"), "--strict", "--module", "nodenext", ...types, "main.ts");
   expect(await run(project, "node", "main.js")).toMatch(/200/);
 });
 

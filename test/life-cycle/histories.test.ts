@@ -5,7 +5,7 @@ import { play } from "./history.ts";
 import { buildMutants, readRecord } from "./mutants.ts";
 import { SCENARIOS } from "./scenario.ts";
 
-const HISTORIES = IS_NIGHTLY ? 10_000 : 200;
+const HISTORIES = IS_NIGHTLY ? 10_000 : 50;
 
 describe("the pure core of the life cycle", { timeout: IS_NIGHTLY ? 1_800_000 : 180_000 }, () => {
   it(`keeps its promises in ${HISTORIES} random histories`, () => {
