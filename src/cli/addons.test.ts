@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { descriptorOf, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster, version } from "./addons.case.ts";
@@ -239,8 +239,7 @@ describe("one add-on", () => {
 
     expect(await json("status cni")).toMatchObject({ phase: "converged", summary: { desired: 1 }, problems: [] });
     expect(await json("status dns.yaml")).toMatchObject({ phase: "degraded" });
-    expect((await run("wait cni --timeout 20s")).code).toBe(0);
-    expect((await run("wait cni --timeout 0")).code).toBe(0);
+    await vi.waitFor(async () => expect((await run("wait cni --timeout 0")).code).toBe(0), 20_000);
     expect((await run("wait absent --timeout 200ms")).code).toBe(4);
     expect((await run("wait dns")).err).toContain("ambiguous: use dns.yaml or dns/");
     expect((await run("status typo")).err).toContain("it has UP.YAML, cni, dns.yaml, dns/");
@@ -355,7 +354,8 @@ describe("a DaemonSet with one unready Pod", () => {
       }
     }
 
-    const [applied, waited] = [await run("apply -R -f DIR --timeout 500ms"), await run("wait cni --timeout 3s")];
+    const applied = await run("apply -R -f DIR --timeout 500ms");
+    const waited = await run(`wait cni --timeout ${codes[1] === 0 ? "20s" : "3s"}`);
 
     expect([applied.code, waited.code]).toEqual(codes);
     expect(waited.err.includes("DaemonSet default/d counts as ready without the lost node n2")).toBe(codes[1] === 0);

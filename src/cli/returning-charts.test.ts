@@ -1,6 +1,5 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
 import { descriptorOf, type Files, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
@@ -107,8 +106,6 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that returns", { timeout: 60_000 }, () 
     const { root, apply, run, json } = await cluster();
     const files = { ...db("one"), "db/chart/templates/all.yaml": `${configMap("a", "1")}${HOOKS.join("")}` };
     await apply(files);
-    // Creation times are in whole seconds.
-    await setTimeout(1_000);
     if (after === "an uninstall") rmSync(join(root, "db"), { recursive: true });
     else
       writeFiles(root, {

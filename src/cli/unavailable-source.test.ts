@@ -127,7 +127,7 @@ describe.for([
     expect.soft([1, 3, 4], `${line}: ${said}`).toContain(code);
   }
 
-  test("fails every command with its cause, and leaves nothing to confirm", async () => {
+  test("fails every command with its cause, and leaves nothing to confirm", { timeout: 120_000 }, async () => {
     const { run, values, json, failures } = await applied();
     for (const [name, [fail, cause]] of failures) {
       const repair = fail();

@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import type { StatusReport } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Operations } from "../host.ts";
@@ -40,6 +40,13 @@ function withStatus(status: StatusReport): Partial<Operations> {
 }
 
 describe("keelson wait", () => {
+  // The clock jumps to the next timer, so that the results do not depend on the machine's load.
+  beforeEach(() => {
+    vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout", "performance"] });
+    vi.setTimerTickMode("nextTimerAsync");
+  });
+  afterEach(() => void vi.useRealTimers());
+
   it.each([
     { outcome: "lasts", isLifted: false, code: 3 },
     { outcome: "is lifted a moment later", isLifted: true, code: 0 },
@@ -125,29 +132,26 @@ describe("keelson wait", () => {
     expect(ran).toEqual({ code: 4, out: "", err: `keelson: not ready within 10ms: ${text}\n` });
   });
 
-  it.concurrent.each(["status", "watchStatus"] as const)(
-    "outlasts an outage during %s, until the timeout",
-    async (name) => {
-      const wait = (failures: number, timeout: string) => {
-        const operations = withStatus(report);
-        let calls = 0;
-        const failing = (...args: unknown[]) =>
-          calls++ < failures
-            ? Promise.reject(new KeelsonError("Unreachable", "no response"))
-            : Reflect.apply(operations[name]!, undefined, args);
-        return runCli(["wait", "--for=converged", "--timeout", timeout], {
-          operations: { ...operations, [name]: failing },
-        });
-      };
+  it.each(["status", "watchStatus"] as const)("outlasts an outage during %s, until the timeout", async (name) => {
+    const wait = (failures: number, timeout: string) => {
+      const operations = withStatus(report);
+      let calls = 0;
+      const failing = (...args: unknown[]) =>
+        calls++ < failures
+          ? Promise.reject(new KeelsonError("Unreachable", "no response"))
+          : Reflect.apply(operations[name]!, undefined, args);
+      return runCli(["wait", "--for=converged", "--timeout", timeout], {
+        operations: { ...operations, [name]: failing },
+      });
+    };
 
-      const [short, long] = await Promise.all([wait(1, "1m"), wait(99, "2s")]);
+    const [short, long] = await Promise.all([wait(1, "1m"), wait(99, "2s")]);
 
-      expect(short.code).toBe(0);
-      expect(long).toMatchObject({ code: 4, err: "keelson: not converged within 2s: no response\n" });
-    },
-  );
+    expect(short.code).toBe(0);
+    expect(long).toMatchObject({ code: 4, err: "keelson: not converged within 2s: no response\n" });
+  });
 
-  it.concurrent("prints what it waits for without a terminal", { timeout: 30_000 }, async () => {
+  it("prints what it waits for without a terminal", async () => {
     const { err } = await runCli(["wait", "--timeout", "6s"], { operations: withStatus(report) });
 
     expect(err).toMatch(/^keelson: waiting: 1 of 2 are ready.*\nkeelson: not ready within 6s/);

@@ -179,6 +179,7 @@ describe("a restart", { timeout: 60_000 }, () => {
   it("applies a config edit that was made meanwhile, without confirmation", async () => {
     const sriov = await cluster();
     await sriov.restart();
+    await eventually(() => sriov.daemonSet());
     await sriov.stop();
 
     await sriov.fixture.edit(CONFIGS, "default", {
