@@ -119,7 +119,7 @@ export const SOURCE_RULES: readonly ObjectRule[] = [
   {
     name: "doubtful-source",
     doc: [
-      "Since it was last declared, the directory was missing or empty and has not got the same files back, or another source (`--source`, else the path) took over, or `.keelsonignore` got other patterns or excluded another package.",
+      "One of three things has happened since it was last declared. The directory became empty, or it was missing and came back with other files. Another source (`--source`, else the path) took over. `.keelsonignore` got other patterns, or excluded another package.",
       "needs confirmation",
     ],
     find: doubt(lastingDoubt),
