@@ -10,6 +10,18 @@ describe("bench/RESULTS.md", () => {
     await expect(renderPage(stored)).toMatchFileSnapshot("RESULTS.md");
   });
 
+  it("names the parts that were measured before the others", () => {
+    const section = { title: "Storage", method: "One run.", figures: [], machine: "2 cores", isBusy: false };
+
+    const page = renderPage([
+      { ...section, part: "apply", date: "2030-01-30" },
+      { ...section, part: "storage", date: "2030-01-31" },
+    ]);
+
+    expect(page).toContain("Measured on 2030-01-31: 2 cores.");
+    expect(page).toContain("**Measured earlier, on 2030-01-30:** apply.");
+  });
+
   it("has a figure once, beside its peers, and no target or earlier release", () => {
     const beside = (peer: string, other: number): Ratio => ({
       name: "time",

@@ -46,7 +46,8 @@ export function renderPage(sections: readonly PageSection[]): string {
   ];
   const list = (label: string, parts: readonly string[]): string =>
     parts.length === 0 ? "" : `**${label}:** ${parts.join(", ")}.`;
-  const summary = `Measured on ${distinct("date").join(" and ")}: ${distinct("machine").join("; ")}.`;
+  const [newest, ...earlier] = distinct("date").toSorted().toReversed();
+  const summary = `Measured on ${newest}: ${distinct("machine").join("; ")}.`;
   const losses = tableOfLosses(sections);
   return paragraphs([
     "# Benchmark results",
@@ -55,6 +56,12 @@ export function renderPage(sections: readonly PageSection[]): string {
     list(
       "Not measured",
       PAGE_PARTS.filter((name) => !sections.some(({ part }) => part === name)),
+    ),
+    ...earlier.map((day) =>
+      list(
+        `Measured earlier, on ${day}`,
+        sections.filter(({ date }) => date === day).map(({ part }) => part),
+      ),
     ),
     list(
       "Measured on a busy machine",

@@ -32,12 +32,15 @@ export interface Plan {
   readonly addons: readonly PublicAddon[];
   /** 0 skips the idle phase. */
   readonly idleSeconds: number;
+  /** Called after the installation. The run continues when it resolves. */
+  readonly onInstalled?: () => Promise<void>;
   /** Whether to measure the edits, the drift, the periodic check and the restart. */
   readonly hasChanges: boolean;
 }
 
 /** The results of one run. */
 export interface Outcome {
+  readonly id: ContenderId;
   readonly costs: Partial<Record<PhaseName, PhaseCost>>;
   /** The values in etcd that are the contender's own, without its CRDs and Events, at the end. */
   readonly storedKilobytes: number;
@@ -84,7 +87,7 @@ export function runContender(id: ContenderId, plan: Plan): Promise<Outcome> {
       const servers = new Servers(processes, await contender.prepare(plan.addons));
       const outcome = await measure({ arena, fixture, contender, servers }, plan);
       keepLogs = false;
-      return outcome;
+      return { id, ...outcome };
     } finally {
       site.stop();
       await processes.stop({ keepLogs });
@@ -93,11 +96,15 @@ export function runContender(id: ContenderId, plan: Plan): Promise<Outcome> {
   });
 }
 
-async function measure(run: Running, { addons, idleSeconds, hasChanges }: Plan): Promise<Outcome> {
+async function measure(
+  run: Running,
+  { addons, idleSeconds, hasChanges, onInstalled }: Plan,
+): Promise<Omit<Outcome, "id">> {
   const { fixture, contender } = run;
   await contender.publish(addons);
   await untilQuiet(fixture);
   const costs: Outcome["costs"] = { installation: await install(run) };
+  await onInstalled?.();
   if (idleSeconds > 0) costs.idle = await idle(run, idleSeconds);
   if (hasChanges) {
     let current = addons;

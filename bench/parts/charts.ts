@@ -68,7 +68,7 @@ export async function measureCharts(settings: Settings): Promise<readonly Sectio
       isMet: keelson.megabytes <= 90,
     },
   ];
-  const method = `One run of \`keelson apply\` beside one \`helm upgrade --install\` per chart, with the values in its archive and without hooks. The daemon applies an edit of the values of the smallest and the largest chart; its settle time is not counted. ${describeCharts(load)}`;
+  const method = `One run of \`keelson apply\` beside one \`helm upgrade --install\` per chart, with the values in its archive and without hooks. The daemon applies an edit of the values of the smallest and the largest chart; its settle time is not counted, but the 2 s for which it waits before it renders a changed folder are. ${describeCharts(load)}`;
   const notes = [
     `The unchanged pass took ${beside(keelson.unchanged.cpuSeconds, helm.unchanged.cpuSeconds)} of CPU time.`,
   ];

@@ -2,14 +2,13 @@
 import { availableParallelism } from "node:os";
 import { differencesBetween } from "../controllers/end-state.ts";
 import type { PhaseCost } from "../controllers/phase.ts";
-import { CONTENDERS, type Outcome, type PhaseName, type Plan, runContender } from "../controllers/run.ts";
-import type { ContenderId, Settings } from "../options.ts";
+import { type Outcomes, runAll, sideBySide } from "../controllers/rounds.ts";
+import { CONTENDERS, type Outcome, type PhaseName } from "../controllers/run.ts";
+import type { Settings } from "../options.ts";
 import { ALL_ADDONS, describeOrigin, FEW_ADDONS, findPublicAddons } from "../public-addons.ts";
 import { type Ratio, reportRatios } from "../ratios.ts";
 import { atMost, type Figure, type Section } from "../results.ts";
 import { median } from "../statistics.ts";
-
-type Outcomes = ReadonlyMap<ContenderId, readonly Outcome[]>;
 
 /** A row of the table. `limit` is the target, as a share of each peer's result. */
 type Row = readonly [name: string, phase: PhaseName, field: keyof PhaseCost, limit: number];
@@ -69,8 +68,8 @@ export async function measureIdleControllers(settings: Settings): Promise<readon
   const idleSeconds = settings.isQuick ? settings.steadySeconds : 200;
   // Tuning changes none of Flux's intervals.
   const ids = settings.controllers.filter((id) => id !== "flux-tuned");
-  const outcomes = await runAll({ addons, idleSeconds, hasChanges: false }, ids, settings);
-  const method = `${describeLoad(outcomes, addons.length)} Each tool is then left alone for ${idleSeconds} s.`;
+  const outcomes = await runAll({ addons, idleSeconds, hasChanges: false }, ids, settings, sideBySide);
+  const method = `${describeLoad(outcomes, addons.length)} The tools of a round install one after the other, Keelson last, and are then left alone for the same ${idleSeconds} s.`;
   const rows = ROWS.filter(([, phase]) => phase === "idle");
   return [{ part: "controllers-idle", title: "Beside Flux and Argo CD: idle", ...report(outcomes, method, rows) }];
 }
@@ -83,19 +82,6 @@ export async function measureFewControllers(settings: Settings): Promise<readonl
   return [
     { part: "controllers-few", title: "Beside Flux and Argo CD: three add-ons", ...report(outcomes, method, ROWS) },
   ];
-}
-
-/** The contenders alternate, so that a slow period of the machine concerns them all. Argo CD is slow, and runs once. */
-async function runAll(plan: Plan, peers: readonly ContenderId[], { rounds, progress }: Settings): Promise<Outcomes> {
-  const outcomes = new Map<ContenderId, readonly Outcome[]>();
-  for (let round = 1; round <= rounds; round += 1)
-    for (const id of ["keelson" as const, ...peers].filter((each) => each !== "argo" || round === 1)) {
-      progress(`${plan.addons.length} public add-ons, round ${round}: ${CONTENDERS[id].name}`);
-      const outcome = await runContender(id, plan);
-      progress(JSON.stringify(outcome.costs, (_, value) => (typeof value === "number" ? +value.toFixed(2) : value)));
-      outcomes.set(id, [...(outcomes.get(id) ?? []), outcome]);
-    }
-  return outcomes;
 }
 
 function report(outcomes: Outcomes, method: string, rows: readonly Row[]): Omit<Section, "part" | "title"> {

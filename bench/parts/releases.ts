@@ -30,7 +30,6 @@ export async function measureReleases(settings: Settings): Promise<readonly Sect
   const method = [
     `${megabytes.toFixed(1)} MB of YAML from \`KEELSON_BENCH_RELEASES\`, with the mode label added: ${files.map((name) => parse(name).name).join(", ")}.`,
     describeRounds(outcome, rounds),
-    "In a separate profile (`node --cpu-prof`), an unchanged apply spent 26 % on parsing files, 18 % on comparing, 7 % on garbage collection and 7 % waiting; the rest is mainly start-up, TLS and JSON.",
     "The daemon runs with its HTTP server. An idle Node.js 24 alone uses 51 MB.",
   ].join("\n");
   return [

@@ -51,7 +51,7 @@ export async function measureStorage(settings: Settings): Promise<readonly Secti
     other: helm.slice(-1),
     limit: 1,
   };
-  const method = `${count} generated charts with ${platforms[0]?.definitions} CRDs, ${platforms[0]?.megabytes.toFixed(1)} MB of YAML, are installed and then upgraded together ${UPGRADES} times, on the embedded API server. Each upgrade changes every fifth CRD and all other objects. Counted are the values, labels and annotations of Helm's release Secrets, and of all Secrets and ConfigMaps in \`keelson-system\`. Keelson keeps the last five renders of each chart whole, and its revisions have another copy of each distinct object.`;
+  const method = `${count} generated charts with ${platforms[0]?.definitions} CRDs, ${platforms[0]?.megabytes.toFixed(1)} MB of YAML, are installed and then upgraded together ${UPGRADES} times, on the embedded API server. Each upgrade changes every fifth CRD and all other objects. Counted are the values, labels and annotations of Helm's release Secrets, and of all Secrets and ConfigMaps in \`keelson-system\`.`;
   const rows = own.map((size, at) => [String(at), size.toFixed(2), helm[at]?.toFixed(2) ?? ""]);
   const tables = [{ title: "MB", columns: ["upgrades", "Keelson", "Helm"], rows }];
   return [{ part: "storage", title: "Storage", method, ...reportRatios([ratio]), tables, notes: [] }];
