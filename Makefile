@@ -114,7 +114,7 @@ build-program: node_modules/.package-lock.json ## the bundle that bin/keelson ru
 
 test-node24: test-programs build-program control-plane-where-possible ## unit tests on Node 24, and the API client tests
 	@mkdir -p $(RESULTS)
-	tools/node24 tools/run-suite.mjs --project unit --project templates --project integration \
+	tools/node24 tools/run-suite.mjs --project unit --project templates --project commands --project integration \
 	  src/ ui/ tools/ test/integration/engine test/integration/kube- test/integration/addon-daemon $(call REPORTERS,node24)
 
 test-faults: build-program control-plane-where-possible ## daemons beside broken API servers, networks, clocks and disks

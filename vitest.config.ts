@@ -22,6 +22,8 @@ const withProcesses = { hookTimeout: 120_000 };
 
 const CRASHES = ["test/faults/history.test.ts"];
 const TEMPLATES = ["src/gotemplate/differential.test.ts"];
+/** The slowest tests of commands, which run Helm or kustomize many times. */
+const COMMANDS = ["src/cli/{conversions,import-argo-sources,import-flux,left-passwords,rollbacks}.test.ts"];
 const EMBEDDED = ["test/e2e/{command-line,sandbox,package}.test.ts"];
 
 const config: ViteUserConfig = defineConfig({
@@ -39,12 +41,13 @@ const config: ViteUserConfig = defineConfig({
         ["src/**/*.test.ts", "ui/**/*.test.ts", "bench/*.test.ts", "tools/**/*.test.ts", "test/life-cycle/*.test.ts"],
         {
           isolate: false,
-          exclude: TEMPLATES,
+          exclude: [...TEMPLATES, ...COMMANDS],
         },
       ),
       project("embedded", EMBEDDED, { ...withProcesses, testTimeout: 180_000 }),
       // `make test` runs the two projects above, which need only Node.js.
       project("templates", TEMPLATES),
+      project("commands", COMMANDS, { isolate: false }),
       // Turn off isolation here too, because loading the source again for each test file would take seconds.
       project("integration", ["test/integration/**/*.test.ts"], {
         ...withProcesses,

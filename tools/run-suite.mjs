@@ -7,7 +7,7 @@ import { dirname, relative } from "node:path";
 import { parseCLI, startVitest } from "vitest/node";
 
 /** The vitest projects whose failed files are not run again. */
-const NEVER_RETRIED = new Set(["unit", "templates", "model", "simulation", "soak"]);
+const NEVER_RETRIED = new Set(["unit", "templates", "commands", "model", "simulation", "soak"]);
 
 function writeTimes(path, files) {
   const times = files.map((file) => {
