@@ -62,7 +62,7 @@ export const help: string = `Usage: tools/node24 bench/bench.mjs [flags]     on 
 
 Measures Keelson and its peers, and prints the results. On Node.js 24, a run with no flag except --only also
 updates bench/RESULTS.md after each part, and only that part's section. A part takes at most 40 minutes on two
-cores, and the default parts about three hours in all.
+cores, and the default parts about 100 minutes in all.
 
   --only PARTS        default: ${PAGE_PARTS.join(",")}
                       on request: ${OTHER_PARTS.join(",")}
