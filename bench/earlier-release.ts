@@ -56,9 +56,10 @@ export function buildRelease(commit: string): string {
 
 /** Whether this checkout has installed the same package versions that the release pins. */
 function hasDependenciesOf(release: string): boolean {
-  const read = (folder: string): { readonly version?: string; readonly devDependencies?: object } =>
+  const read = (folder: string): { readonly version?: string; readonly devDependencies?: Record<string, string> } =>
     existsSync(folder) ? JSON.parse(readFileSync(join(folder, "package.json"), "utf8")) : {};
+  // An alias is pinned as `npm:PACKAGE@VERSION`.
   return Object.entries(read(release).devDependencies ?? {}).every(
-    ([name, version]) => read(join(repositoryRoot, "node_modules", name)).version === version,
+    ([name, pin]) => read(join(repositoryRoot, "node_modules", name)).version === pin.split("@").at(-1),
   );
 }
