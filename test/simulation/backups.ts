@@ -1,8 +1,9 @@
 // Backups of keelson-system, as Velero makes and restores them.
 import type { Live } from "../integration/addon-fixture/admin.ts";
 import { pathOf, SYSTEM } from "./cluster.ts";
+import { MONITORING, NAMESPACE } from "./files.ts";
 import type { Simulation, StepKind } from "./simulation.ts";
-import { stampOf } from "./source.ts";
+import { has, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
 const KINDS = ["ConfigMap", "Secret"] as const;
@@ -46,6 +47,15 @@ export function isPlain(simulation: Simulation): boolean {
   });
 }
 
+/**
+ * Whether a rollback has undone the render for a new API. Such a chart differs from a new render of its files, so Keelson asks
+ * before it takes the chart over after a restore.
+ */
+async function lacksObjectForApi({ addons, calm: { cluster } }: Simulation): Promise<boolean> {
+  const monitors = await cluster.get(`/apis/${MONITORING}/v1/namespaces/${NAMESPACE}/monitors`);
+  return monitors !== undefined && monitors.items.length < addons.filter((each) => has(each, "capabilities")).length;
+}
+
 export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
   // Makes a backup or, if one exists, restores it. A restore must not change any add-on. In particular, it must not revert
   // an add-on to its state at the time of the backup.
@@ -53,7 +63,7 @@ export const BACKUP_STEPS: Readonly<Record<string, StepKind>> = {
     weight: 3,
     isToggle: true,
     play: async (simulation) => {
-      if (!isPlain(simulation) || simulation.disturbed.isNodeDown) return;
+      if (!isPlain(simulation) || simulation.disturbed.isNodeDown || (await lacksObjectForApi(simulation))) return;
       await simulation.both(async (world) => {
         const older = backups.get(world);
         if (older === undefined) return void backups.set(world, await backupOf(world));
