@@ -86,6 +86,25 @@ describeWithControlPlane("automatic rollback", (plane) => {
     await cluster.has("once-old", undefined);
   });
 
+  it("does not take an upgrade for healthy while the directory is empty", async () => {
+    const daemon = await startDaemon(plane(), {
+      ...OPTIONS,
+      set: "gone",
+      files: { "a.yaml": plain(workload("gone", "1")) },
+    });
+    await daemon.knowsHealthy("a.yaml");
+    daemon.write("a.yaml", plain(workload("gone", "bad")));
+    await cluster.runs("gone", "bad");
+
+    daemon.remove("a.yaml");
+    await daemon.holding("gone", /missing or empty/);
+    await pause(LIMIT_MS);
+    daemon.write("a.yaml", plain(workload("gone", "bad")));
+
+    expect(await pinOf(daemon)).toMatchObject({ addon: "a.yaml", revision: 1, automatic: true });
+    await cluster.runs("gone", "1");
+  });
+
   it("follows a package's annotation across a failover and a restart, and tries new files", async () => {
     const release = (tag: string) => ({
       "p/keelson.yaml": addonDescriptor("p", { "keelson.dev/rollback-after": "3s" }),

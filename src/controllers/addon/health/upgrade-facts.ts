@@ -132,14 +132,18 @@ export class UpgradeFacts {
       : undefined;
   }
 
-  /** Whether the active version can be judged: it was applied in full, and no error hides one of its live objects. */
+  /**
+   * Whether the active version can be judged: it was applied in full, and the engine reconciles its objects. It does not while
+   * the source is empty, or while an error hides a live object.
+   */
   isComplete(name: string): boolean {
     const { view } = this.#ports;
     const active = this.lineageOf(name)?.active;
     if (active?.wasApplied !== true || this.unfinishedIn(name) !== undefined) return false;
-    return ![...active.version.manifests.members].some(
-      ([key, { isUnread }]) => isUnread === true && view.rowOf(key)?.live !== undefined,
-    );
+    return [...active.version.manifests.members].every(([key, { isUnread }]) => {
+      const row = view.rowOf(key);
+      return isUnread === true ? row?.live === undefined : row?.desired !== undefined;
+    });
   }
 
   /**
