@@ -90,6 +90,40 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     world.deleteByHand(cm);
   },
 
+  "a removal waits for the failure of its own change, also if later edits become active with it": (stage) => {
+    const { deploy, cm, spare } = stage.keys;
+    const failing = { [stage.other]: plain({ [spare]: "invalid" }) };
+    stage.install(plain({ [deploy]: "1", [cm]: "1" }));
+    stage.control.pausedAddons.add(stage.extra);
+    for (const value of ["1", "2"]) stage.add({ [stage.extra]: plain({ [deploy]: value }), ...failing });
+    stage.control.pausedAddons.delete(stage.extra);
+    stage.settle();
+    stage.expect(stage.contentOf(deploy) === "2" && stage.contentOf(cm), stage.snapshot([deploy, cm]));
+  },
+
+  "a failure that followed a reverted edit delays no later removal": (stage) => {
+    const { deploy, cm, spare } = stage.keys;
+    const good = plain({ [deploy]: "1", [cm]: "1" });
+    const failing = { [stage.other]: plain({ [spare]: "invalid" }) };
+    stage.install(good);
+    stage.install(plain({ [deploy]: "sick", [cm]: "1" }));
+    stage.timeOut();
+    stage.install(good);
+    stage.add({ [stage.extra]: good, ...failing });
+    stage.add({ [stage.extra]: plain({ [deploy]: "1" }), ...failing });
+    stage.expect(!stage.contentOf(cm), `${pruneOf(stage.cluster.situation(), cm)?.rule}`);
+  },
+
+  "a rollback does not wait for a package that was unrendered before it": (stage) => {
+    const { deploy, cm, spare } = stage.keys;
+    const first = stage.install(plain({ [deploy]: "1" }));
+    stage.install(plain({ [deploy]: "1", [cm]: "1" }));
+    stage.add({ ...stage.world.newest, [stage.other]: chart({ [spare]: "1" }, { after: "missing" }) });
+    stage.pin(stage.extra, first);
+    stage.expect(!stage.contentOf(cm), `${pruneOf(stage.cluster.situation(), cm)?.rule}`);
+    stage.control.pins.clear();
+  },
+
   "a rename does not end an automatic rollback": (stage) => {
     const { deploy } = stage.keys;
     stage.install(plain({ [deploy]: "1" }));

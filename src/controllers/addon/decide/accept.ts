@@ -2,7 +2,7 @@
 import type { Draft } from "./draft.ts";
 import { nextGeneration } from "./lag.ts";
 import { manifestsOf } from "./manifests.ts";
-import { exists, type Files, type Named } from "./situation.ts";
+import { exists, type Files, type Named, type Situation } from "./situation.ts";
 import {
   type Addon,
   type AddonName,
@@ -14,7 +14,7 @@ import {
   type Source,
   type State,
 } from "./state.ts";
-import { isMentioned, wantedOf } from "./wanted.ts";
+import { isActive, isMentioned, wantedOf } from "./wanted.ts";
 
 /** Accepts the files as the next generation. An add-on whose files are unchanged costs one comparison. */
 export function accept(draft: Draft, files: Files): void {
@@ -28,11 +28,11 @@ export function accept(draft: Draft, files: Files): void {
 
   for (const [name, addon] of [...draft.state.addons])
     if (addon.source !== undefined && !files.addons.has(name))
-      draft.putAddon(name, { ...edited(draft, addon), source: undefined, next: begunNext(addon) });
+      draft.putAddon(name, { ...edited(draft, { name, addon }), source: undefined, next: begunNext(addon) });
   for (const [name, { source, settings }] of files.addons) {
     const addon = draft.state.addons.get(name) ?? { settings, lastEdit: 0, renders: [], history: [] };
     if (addon.source?.digest !== source.digest) {
-      draft.putAddon(name, withSource(draft, edited(draft, addon), { source, settings }));
+      draft.putAddon(name, withSource(draft, edited(draft, { name, addon }), { source, settings }));
       noteProtections(draft, name);
     } else if (addon.source.overrides !== source.overrides)
       draft.putAddon(name, withOverrides(draft, { name, addon }, { ...addon.source, overrides: source.overrides }));
@@ -62,11 +62,21 @@ function withOverrides(draft: Draft, subject: Named, source: Source): Addon {
   const addon = { ...subject.addon, source };
   const before = wantedOf(draft.situation, subject);
   const after = wantedOf(draft.situation, { ...subject, addon });
-  return before?.id === after?.id ? addon : edited(draft, addon);
+  return before?.id === after?.id ? addon : { ...edited(draft, subject), source };
 }
 
-function edited({ state }: Draft, addon: Addon): Addon {
-  return { ...addon, firstEdit: addon.firstEdit ?? changeStart(state), lastEdit: state.generation };
+function edited({ state, situation }: Draft, subject: Named): Addon {
+  return {
+    ...subject.addon,
+    firstEdit: openEdit(situation, subject) ?? changeStart(state),
+    lastEdit: state.generation,
+  };
+}
+
+/** An earlier edit no longer counts if it was reverted, or has changed no object. */
+function openEdit(situation: Situation, subject: Named): number | undefined {
+  const { addon } = subject;
+  return addon.firstEdit === undefined || isActive(addon, wantedOf(situation, subject)) ? undefined : addon.firstEdit;
 }
 
 /** The edits that follow a doubted generation are a change of their own, because they edit files that it has declared. */

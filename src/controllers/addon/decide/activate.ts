@@ -110,9 +110,10 @@ function isDeleted(situation: Situation, key: ObjectKey, { removal }: Item): boo
 
 function markRemoved(draft: Draft, addon: Addon, activation: Activation): void {
   const { name, version } = activation;
-  const { revision, settled, generation, inventory } = draft.state;
+  const { revision, settled, inventory } = draft.state;
   const cause = removalCause(addon, activation);
-  const removal = { revision, generation: addon.firstEdit ?? Math.min(settled + 1, generation), cause };
+  // Without an edit, as in a rollback, the removal is later than all settled changes.
+  const removal = { revision, generation: addon.firstEdit ?? settled + 1, cause };
   // `Unmanaged` also orphans the objects whose prune is pending.
   const keys =
     cause === "unmanaged" ? draft.itemsOf(name).map(([key]) => key) : activeOf(addon).manifests.members.keys();
