@@ -269,9 +269,14 @@ function describeLostDescriptor(name: string, { state }: ManifestSnapshot, file:
   return `the descriptor of package ${name} ${what}: restore it, remove the whole folder to uninstall the package, or rename the folder to apply its labelled manifests as plain files`;
 }
 
-/** Whether a folder has files, or might have: also true if the folder or one of its parents cannot be listed. */
-function mayHaveFiles({ state, nested, ignored, problems, unsettled }: ManifestSnapshot, folder: string): boolean {
+/**
+ * Whether a folder has files, or might have: also true if the folder or one of its parents cannot be listed. An empty directory
+ * stays empty until the first file that returns is read. Otherwise its packages would be back before its other add-ons.
+ */
+function mayHaveFiles(snapshot: ManifestSnapshot, folder: string): boolean {
+  const { state, files, nested, ignored, problems, unsettled } = snapshot;
   if (state.kind === "missing") return true;
+  if (files + problems.length === 0 && unsettled.size > 0) return false;
   const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];
   return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
 }
