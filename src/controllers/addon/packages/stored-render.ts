@@ -24,7 +24,7 @@ export function openRender(stored: Stored | undefined, bodies: Pick<Bodies, "get
   if (stored === undefined) return undefined;
   const members = [...stored.manifests.members.values()];
   const [objects, hooks] = [members, stored.hookManifests ?? []].map((all) =>
-    all.flatMap((each) => bodies.get(each) ?? []),
+    all.flatMap((each) => bodies.get(each) ?? []).map((each) => inNamespace(each, stored.details?.namespace)),
   );
   if (objects?.length !== members.length || hooks?.length !== (stored.hookManifests?.length ?? 0)) return undefined;
   const [generated, inherited] = [new Set<string>(), new Map<string, string>()];
@@ -108,4 +108,11 @@ function inMode(object: ManifestObject, mode: PackageRef["mode"]): ManifestObjec
     { ...object, labels: tree.metadata.labels ?? {}, digest: digestOf(tree) },
     { ...object.package, mode },
   );
+}
+
+/** A cluster-scoped object is stored once for all namespaces that its package has had. */
+function inNamespace(manifest: ManifestObject, namespace: string | undefined): ManifestObject {
+  const { package: of } = manifest;
+  if (of === undefined || namespace === undefined || of.namespace === namespace) return manifest;
+  return { ...manifest, package: { ...of, namespace } };
 }
