@@ -49,6 +49,21 @@ describe("a rollback of plain manifests", () => {
     ]);
   });
 
+  it("is not named as the cause of another add-on's deletion", async () => {
+    const { run, write } = await applied(map("one"));
+    const other = (name: string) => `---\n{apiVersion: v1, kind: ConfigMap, ${metadata(name)}}\n`;
+    write({ "db.yaml": map("two"), "web.yaml": other("a") + other("b") });
+    await run("apply DIR");
+    write({ "web.yaml": other("a") });
+    await run("apply DIR --no-prune");
+
+    await run("rollback db.yaml --yes");
+    const { out } = await run("apply DIR");
+
+    expect(out).toMatch(/default\/app configured .*: rollback of db\.yaml/);
+    expect(out).toMatch(/default\/b deleted: removed from the directory/);
+  });
+
   it("recreates an object that the undone change has recreated", async () => {
     const fixed = (v: string, annotations = "") =>
       `{apiVersion: v1, kind: ConfigMap, ${metadata("app", "Reconcile", annotations)}, immutable: true, data: {v: ${v}}}\n`;

@@ -89,6 +89,8 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly isHeld: boolean;
   /** Why this set became the desired set, such as `rollback to 7 by alice`. Undefined for an ordinary source change. */
   readonly cause: string | undefined;
+  /** Whether `cause` concerns the object with this key. By default it concerns all. */
+  readonly isCaused?: ((key: string) => boolean) | undefined;
   readonly policies?: RemovalPolicies | undefined;
   /** The current release of each chart, by package name. */
   readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
@@ -129,6 +131,8 @@ export interface DesiredInput extends DeprecatedAddons {
   readonly isHeld?: boolean;
   /** See {@link DesiredSet.cause}. */
   readonly cause?: string | undefined;
+  /** See {@link DesiredSet.isCaused}. */
+  readonly isCaused?: DesiredSet["isCaused"];
   /** See {@link DesiredSet.releases}. Default none. */
   readonly releases?: DesiredSet["releases"];
   /** The removal policy of each add-on. By default, only the prune rules decide. */
@@ -204,6 +208,7 @@ export async function resolveDesired(
     reduced,
     isHeld,
     cause,
+    isCaused: input.isCaused,
     policies,
     releases,
     packages,

@@ -336,7 +336,8 @@ export class Worker {
 
   #reasonOf(step: Step, outcome: Change["outcome"]): string {
     if (wasThere(step, outcome)) return "already existed, without an add-on label";
-    return (isOfSource(step) ? this.#ports.objects.desired.cause : undefined) ?? describeReason(step.reason);
+    const { cause, isCaused } = this.#ports.objects.desired;
+    return (isOfSource(step) && isCaused?.(step.key) !== false ? cause : undefined) ?? describeReason(step.reason);
   }
 }
 

@@ -70,6 +70,7 @@ export class EngineFeed {
         isSourceEmpty: isEmptied(situation),
         reduced: offered.reduced,
         cause,
+        isCaused: (key) => view.control.setPin !== undefined || isInNewestRevision(state, this.keyOf(key)),
         releases,
         policies: policies(),
       };
@@ -119,4 +120,9 @@ export class EngineFeed {
     );
     return [...this.#namespaces.values()];
   }
+}
+
+/** Whether the newest revision has changed the version of an object's add-on. */
+function isInNewestRevision({ inventory, addons, revision }: State, key: string): boolean {
+  return addons.get(inventory.get(key)?.addon ?? "")?.history.at(-1)?.revision === revision;
 }
