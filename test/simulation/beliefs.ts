@@ -29,6 +29,8 @@ export class Beliefs {
    * pause. The version that was running then may be missing from the revisions.
    */
   hasLostUnapplied = false;
+  /** True once the state was deleted, and a leader has stored again what it had in memory. */
+  hasLostVersions = false;
   /**
    * Add-ons that were removed, but still ran an earlier version, when the state was lost. Nothing stores that version any
    * more. They leave this set once they run the source's version.

@@ -62,7 +62,10 @@ function requireProgress(simulation: Simulation, [status]: Statuses): void {
   for (const addon of addons.filter(({ id }) => simulation.beliefs.paused.has(id))) {
     // A pinned set's revision may lack the add-on: see versions.md.
     if (simulation.beliefs.isSetPinned && simulation.sources.some((each) => each.addons[addon.id]!.isRemoved)) continue;
-    const isListed = simulation.running(addon) === undefined || entryOf(status, calm, addon) !== undefined;
+    // An add-on that was removed before its pause has no version. The status lists the objects that are left.
+    const isKept =
+      source.addons[addon.id]!.isRemoved && status?.held.objects.some(({ object }) => object.name === addon.id);
+    const isListed = simulation.running(addon) === undefined || isKept || entryOf(status, calm, addon) !== undefined;
     simulation.require(isListed, "Truth/status", `${addon.id} is paused and runs, but the status does not list it`);
   }
   for (const addon of addons.filter((each) => isFree(simulation, each))) {

@@ -40,6 +40,11 @@ async function repeatRollback(simulation: Simulation, addon: Addon): Promise<voi
   }
 }
 
+/** The changed values in a rollback's preview, and the version stamp and replicas of the objects that it creates. */
+function changesIn(preview: string): string | undefined {
+  return preview.match(/^ *[-+] (?: *(?:example\.test\/stamp|replicas): )?\S+$/gm)?.join();
+}
+
 async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   // A chart that once ran in a mistyped namespace has an extra version in the disturbed run, so the two runs could roll back
   // to different versions.
@@ -55,6 +60,8 @@ async function rollback(simulation: Simulation, addon: Addon): Promise<void> {
   );
   const mayBeExpired = beliefs.isPinned(addon.id) || wasUninstalled(calm, addon);
   if (preview!.code !== 0 || (mayBeExpired && /expired|no earlier|history has no add-on/.test(other!.err))) return;
+  // Each leader restores only the versions that it had in memory, so the runs may have different targets.
+  if (beliefs.hasLostVersions && changesIn(preview!.out) !== changesIn(other!.out)) return;
   const ran = new Set(
     simulation.calm.cluster.effects.all.flatMap((each) => (each.addon === addon.id ? each.stamp : [])),
   );
@@ -105,9 +112,7 @@ async function rollbackFar(simulation: Simulation, addon: Addon): Promise<void> 
     const revision = rows.find(({ outcome }) => outcome === "superseded")?.revision.toString() ?? "";
     if (revision === "") return { revision, changes: undefined };
     const preview = await world.keelson(["rollback", world.nameOf(addon), revision, "--dry-run"]);
-    // Match changed values, and the version stamp and replicas of objects that the rollback creates.
-    const changes = preview.out.match(/^ *[-+] (?: *(?:example\.test\/stamp|replicas): )?\S+$/gm)?.join();
-    return { revision, changes: preview.code === 0 ? changes : undefined };
+    return { revision, changes: preview.code === 0 ? changesIn(preview.out) : undefined };
   });
   if (targets[0]!.changes === undefined || targets[0]!.changes !== targets[1]!.changes) return;
   for (const [at, world] of simulation.worlds.entries()) {
@@ -325,6 +330,7 @@ export const COMMAND_STEPS: Readonly<Record<string, StepKind>> = {
     play: async (simulation, _, { how }) => {
       const { beliefs, machine } = simulation;
       beliefs.revisions.length = 0;
+      beliefs.hasLostVersions = true;
       const { pins = [], hold } = (await simulation.calm.status()) ?? {};
       for (const addon of simulation.addons) {
         const isPinned = hold !== undefined || pins.some((pin) => pin.addon?.startsWith(addon.id));

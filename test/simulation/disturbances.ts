@@ -1,6 +1,7 @@
 // The simulation runs the same steps in two clusters and compares the results. This file defines the disturbances: steps,
 // such as a failover, that happen in only one of the two runs. docs/reference/laws.md guarantees that they do not change the
 // result.
+import { isDeepStrictEqual } from "node:util";
 import { isPlain, restoreState } from "./backups.ts";
 import { NEIGHBOUR } from "./effects.ts";
 import { deliveryOf, tinyAddon } from "./files.ts";
@@ -174,7 +175,10 @@ function deliveryBy(simulation: Simulation, addon: Addon, how: string, n: number
     return async () => {
       // An error that is renamed counts as new, and holds the prunes of the same change: see prune.md.
       const keepsTypo = simulation.sources.slice(-2).every((each) => each.addons[addon.id]!.hasTypo);
-      const keepsName = keepsTypo || (await returnsAfterMove(simulation, addon));
+      // An object that leaves a pinned or paused add-on waits for its resume if that add-on is renamed: see versions.md.
+      const isMoving = !isDeepStrictEqual(simulation.sources.at(-2)?.owners, simulation.source.owners);
+      const keepsName =
+        keepsTypo || (isMoving && simulation.beliefs.isHeld(addon.id)) || (await returnsAfterMove(simulation, addon));
       return relayout(simulation, addon, (fresh) => (keepsName ? {} : { folder: `${addon.id}-${fresh}` }));
     };
   if (how === "busy-neighbour") return () => neighbour(simulation, n % 2 === 0 ? "busy" : "upgrade", n);

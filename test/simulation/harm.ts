@@ -22,6 +22,14 @@ const replacesValue: Harm = ({ key, content }, earlier) => {
 /** Starts do not count, because the number of retries depends on timers. */
 const isHook: Harm = ({ what }) => what === "succeeded";
 
+/** A version that was never applied in full expires with the set's revisions, and its hooks can then run again: see laws.md. */
+const isFurtherHook: Harm = (effect, earlier) =>
+  isHook(effect, earlier) &&
+  !(
+    releaseOf(effect.stamp ?? "").flaw === "invalid" &&
+    earlier.some((each) => isHook(each, []) && each.stamp === effect.stamp)
+  );
+
 /** An object gets a lower version, or returns to content that it had before. */
 const isDowngrade: Harm = (effect, earlier) =>
   effect.what === "updated" &&
@@ -30,7 +38,7 @@ const isDowngrade: Harm = (effect, earlier) =>
 
 const HARMS: Readonly<Record<string, Harm>> = {
   "Harm/deletion": isDeletion,
-  "Harm/hook": isHook,
+  "Harm/hook": isFurtherHook,
   "Harm/value": replacesValue,
   "Harm/downgrade": isDowngrade,
 };

@@ -101,7 +101,8 @@ const interruptUpgrade: StepKind["play"] = async (simulation, _, { how = "", n =
   simulation.require(after?.uid === before?.uid, CHECK, "the Deployment was deleted");
   const updates = Number(after?.generation) - Number(before?.generation);
   simulation.require(updates === 1, CHECK, `the Deployment was updated ${updates} times`);
-  simulation.require(jobs === 1, CHECK, `the Job ran ${jobs} times`);
+  // The gap in the copy is a removal. A Job that ends in it runs again: see manifests.md.
+  simulation.require(jobs === 1 || (jobs === 2 && next === "copy"), CHECK, `the Job ran ${jobs} times`);
   await addon.remove();
   await simulation.settle(LAG_ENDS_MS);
 };
