@@ -1,19 +1,19 @@
 import { spawn } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, sep } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type ApiObject, type ControlPlane, startControlPlane } from "../control-plane/index.ts";
+import { copyGceAddons } from "./corpus.ts";
 
 /**
  * Applies real add-on directories from KEELSON_CORPUS. For comparison, `kubectl apply` applies them to a separate control
  * plane, one document at a time. Every object that kubectl can apply must be the same in both clusters.
  */
 const corpus = process.env.KEELSON_CORPUS;
-const directory = corpus === undefined ? undefined : join(corpus, "gce-addons");
-const isThere = directory !== undefined && existsSync(directory);
+const isThere = corpus !== undefined && existsSync(join(corpus, "gce-addons"));
 if (!isThere)
   console.warn("skipped: the corpus test reads real add-on directories from KEELSON_CORPUS, which is not set");
 
@@ -52,7 +52,7 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
 
   beforeAll(async () => {
     work = mkdtempSync(join(tmpdir(), "keelson-corpus-"));
-    cpSync(directory ?? "", join(work, "addons"), { recursive: true });
+    copyGceAddons(corpus ?? "", join(work, "addons"));
     [ours, theirs] = await Promise.all([
       startControlPlane({ auditLog: true, suite: "corpus-ours" }),
       startControlPlane({ suite: "corpus-theirs" }),
@@ -173,7 +173,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
     const plan = await run("plan", flags);
     await run("apply", [...flags, "--yes"]);
 
-    expect(Number(/(\d+) objects are adopted: no field changes/.exec(plan)?.[1])).toBeGreaterThan(100);
+    const adopted = [...plan.matchAll(/(\d+) (?:object is|objects are) adopted: no field changes/g)];
+    expect(adopted.reduce((sum, [, count]) => sum + Number(count), 0)).toBeGreaterThan(100);
     expect(plan).toContain("nothing restarts");
     const after = await live(theirs);
     expect([...before].filter(([key, was]) => !isDeepStrictEqual(content(after.get(key)), content(was)))).toEqual([]);
@@ -232,11 +233,9 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
       expect(reported.map(({ message }) => message).join("\n")).toContain(name.split("/").at(-1));
   });
 
-  it("deletes exactly the objects of a removed sub-directory that the prune list names", async () => {
-    const sub = join("addons", "fluentd-gcp");
-    const gone = linted.filter(
-      ({ file, mode }) => file.startsWith(`${sub.split(sep).join("/")}/`) && mode === "Reconcile",
-    );
+  it("deletes exactly the objects of a removed add-on that the prune list names", async () => {
+    const sub = "fluentd-gcp";
+    const gone = linted.filter(({ file, mode }) => file.startsWith(`${sub}/`) && mode === "Reconcile");
     const pruned = new Set(["ConfigMap", "Deployment", "Service", "DaemonSet", "Secret"]);
     const before = await live(ours);
     rmSync(join(work, "addons", sub), { recursive: true });
@@ -255,8 +254,8 @@ describe.runIf(isThere)("a directory of real add-ons", () => {
   });
 
   it("deletes all of them with --prune-all-kinds", async () => {
-    const sub = join("addons", "metrics-server");
-    const gone = linted.filter(({ file }) => file.startsWith(`${sub.split(sep).join("/")}/`));
+    const sub = "metrics-server";
+    const gone = linted.filter(({ file }) => file.startsWith(`${sub}/`));
     const before = await live(ours);
     rmSync(join(work, "addons", sub), { recursive: true });
 

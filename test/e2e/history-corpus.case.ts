@@ -1,6 +1,7 @@
-import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
+import { copyGceAddons } from "./corpus.ts";
 import { Fixture, type Suite } from "./history-fixture.case.ts";
 
 const corpus = process.env.KEELSON_CORPUS;
@@ -17,7 +18,7 @@ export function corpusCases(suite: Suite): void {
       const fixture = new Fixture(suite, context, "corpus");
       await fixture.daemon.end();
       const { directory } = fixture.daemon;
-      cpSync(join(corpus ?? "", "gce-addons"), directory, { recursive: true });
+      copyGceAddons(corpus ?? "", directory);
       const apply = async (): Promise<void> => {
         const { code, err } = await fixture.run("apply", "--prune-all-kinds");
         expect([0, 1], err).toContain(code);
@@ -26,7 +27,7 @@ export function corpusCases(suite: Suite): void {
       const manifests = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) =>
         name.endsWith(".yaml"),
       );
-      const [gone = "", ...rest] = manifests.filter((name) => /metrics-server|fluentd|dashboard/.test(name));
+      const [gone = "", ...rest] = manifests.filter((name) => name.startsWith("metrics-server/")).sort();
       rmSync(join(directory, gone));
       for (const name of rest.slice(0, 3)) {
         const text = readFileSync(join(directory, name), "utf8");

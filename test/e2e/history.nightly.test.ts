@@ -174,7 +174,7 @@ describeWithControlPlane(
 
       expect(await fixture.json("resume")).toMatchObject({ was: { revision: 1, reason: "2 is broken" } });
       await Promise.all([comesTo(`${set}-a`, "3"), comesTo(`${set}-b`, undefined), comesTo(`${set}-new`, "1")]);
-      expect((await fixture.revisions(4))[3]?.cause).toMatch(/^resume by /);
+      expect((await fixture.revisions(4))[3]?.cause).toMatch(/^new\.yaml changed; resume by /);
       const causes = (await fixture.lines()).map(({ action, cause }) => `${action}: ${cause}`);
       expect(causes.some((cause) => /^apply: rollback to 1 by .*alice@/.test(cause))).toBe(true);
       expect(causes.some((cause) => /^delete: rollback to 1 by /.test(cause))).toBe(true);
@@ -269,7 +269,8 @@ describeWithControlPlane(
       let follower = other.daemon;
       for (const turn of [2, 3, 4]) {
         await leader.end("SIGTERM");
-        await follower.untilLoggedTimes(/Leading/, Math.floor(turn / 2) === 0 ? 1 : Math.ceil((turn - 1) / 2));
+        // Edit only once the successor has read the accepted files. A node that has missed them does not accept newer ones.
+        await follower.untilLoggedTimes(/Leading/, Math.ceil(turn / 2));
         one.daemon.write("a.yaml", file(configMap(`${set}-a`, String(turn))));
         await one.revisions(turn);
         leader.start();

@@ -343,11 +343,7 @@ describeWithControlPlane(
           if (tagged !== undefined && !isDown) {
             [active, tagged, revision] = [tagged, undefined, revision + 1];
             await becomes("b", active.b);
-            await eventually(
-              "the revision is stored",
-              () => admin.get(`/api/v1/namespaces/keelson-system/secrets/keelson-revision-model-${seed}.${revision}`),
-              PATIENT,
-            );
+            await daemon.statusWhere(admin, `revision ${revision} is active`, (now) => now.revision === revision);
           }
           await repairs("a", active.a ?? "");
           expect([(await live("a"))?.metadata.uid, (await live("b"))?.data.a]).toEqual([uid, active.b]);

@@ -52,12 +52,15 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     return { keelson, before: await uidsOf(admin(), paths(`${set}-a`, `${set}-b`, `${set}-c`)) };
   };
 
-  it.concurrent("holds all prunes while its directory is missing, and continues when it is back", async (context) => {
+  it.concurrent("deletes nothing while its directory is missing, and continues when it is back", async (context) => {
     const set = fresh("renamed");
     const { keelson, before } = await started(context, set);
 
     renameSync(keelson.directory, `${keelson.directory}.away`);
-    await keelson.statusWhere(admin(), "three objects held", ({ summary }) => summary.held === 3);
+    const status = await keelson.statusWhere(admin(), "it is missing", ({ problems }) =>
+      problems.some(({ message }) => message.includes("does not exist")),
+    );
+    expect([status.phase, status.held.objects]).toEqual(["degraded", []]);
     writeFileSync(`${keelson.directory}.away/c.yaml`, file(configMap(`${set}-c`, "2")));
     renameSync(`${keelson.directory}.away`, keelson.directory);
     await keelson.converged(admin(), 3);

@@ -78,12 +78,14 @@ describeWithControlPlane(
 
       await eventually("the change is applied again", async () => (await textOf(changed)) === "new", PATIENT);
       await eventually("the added object is recreated", () => textOf(added), PATIENT);
-      await eventually(
-        "the removed object is pruned again",
-        async () => !(await admin.get(configMapPath(left))),
-        PATIENT,
-      );
+      // The leader writes its state back, whose inventory no longer has the object that has returned.
+      await keelson.statusWhere(admin, "the removed object is held", ({ summary }) => summary.held === 1);
+      expect(await keelson.outputOf("prune", "--yes")).toContain(left);
+      await eventually("it is pruned again", async () => !(await admin.get(configMapPath(left))), PATIENT);
       await keelson.converged(admin, 2);
+      await keelson.end();
+      const { revisions } = JSON.parse(keelson.run("history", "-o", "json"));
+      expect(revisions).toMatchObject([{ revision: 1 }, { revision: 2 }]);
     });
 
     it.for<readonly [string, (name: string) => Promise<Credentials>]>([

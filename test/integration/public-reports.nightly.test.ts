@@ -87,7 +87,10 @@ describeWithControlPlane(
           if (how === "missing") rmSync(first.path, { recursive: true });
 
           const second = await startDaemon(plane(), { set, directory: first.path });
-          const blocked = await second.statusWhere("all is held", ({ summary }) => summary.held === 2);
+          // A missing directory is an error, and leaves a user nothing to confirm.
+          const blocked = await second.statusWhere(`it is ${how}`, ({ summary: { held, problems } }) =>
+            how === "empty" ? held === 2 : held === 0 && problems === 1,
+          );
           expect(blocked.phase).toBe("degraded");
           second.write("0.yaml", files["0.yaml"] ?? "");
           await second.statusWhere(

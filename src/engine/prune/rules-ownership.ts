@@ -135,7 +135,7 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
   {
     name: "package-data",
     doc: [
-      "It is a Secret with generated values, and was removed together with a volume claim of its chart, or with a StatefulSet that has claim templates.",
+      "It is a Secret with generated values, and was removed together with a volume claim of its chart, or with a StatefulSet that has claim templates. Or the last version that had it is no longer stored, so Keelson cannot tell.",
       "needs confirmation (leftover)",
     ],
     find: ({ live, policy }) =>

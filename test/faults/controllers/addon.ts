@@ -26,10 +26,7 @@ export const addon: Subject = {
       elector,
       revisions: { namespace: "kube-system", limit: 5 },
     });
-    const revisions = async (): Promise<number> => {
-      const secrets = await admin.list("/api/v1/namespaces/kube-system/secrets");
-      return secrets.filter(({ metadata }) => metadata.name.startsWith(`keelson-revision-${set}`)).length;
-    };
+    const revisions = async (): Promise<number> => (await daemon.status())?.revision ?? 0;
     let before = 0;
     return {
       kept: `/api/v1/namespaces/default/configmaps/${set}`,

@@ -100,6 +100,8 @@ export class Release {
         "z.yaml": file(reconciled(object("v1", "ConfigMap", this.#namespace))),
       },
       render: PROGRAMS,
+      // Without a history, Keelson cannot tell whether a removed password belonged to a volume, and asks.
+      revisions: { namespace: "keelson-system", limit: 20 },
     });
     if (needsAdoption) {
       await this.#until("the take-over is refused", (status) => status.includes("keelson adopt"));
