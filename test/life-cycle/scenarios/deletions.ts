@@ -101,6 +101,17 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     stage.expect(stage.contentOf(deploy) === "2" && stage.contentOf(cm), stage.snapshot([deploy, cm]));
   },
 
+  "a removal that an error has hidden waits for the add-ons that were edited meanwhile": (stage) => {
+    const { deploy, cm, spare } = stage.keys;
+    const failing = { [stage.other]: plain({ [spare]: "invalid" }) };
+    const value = stage.world.random.pick(["1", "2"]);
+    stage.install(plain({ [deploy]: "1", [cm]: "1" }));
+    stage.install({ ...plain({ [deploy]: "1", [cm]: "1" }), unreadable: [cm] });
+    stage.add({ [stage.extra]: { ...plain({ [deploy]: value, [cm]: "2" }), unreadable: [cm] }, ...failing });
+    stage.add({ [stage.extra]: plain({ [deploy]: value }), ...failing });
+    stage.expect(stage.contentOf(cm), `it was deleted after an edit to ${value}`);
+  },
+
   "a failure that followed a reverted edit delays no later removal": (stage) => {
     const { deploy, cm, spare } = stage.keys;
     const good = plain({ [deploy]: "1", [cm]: "1" });

@@ -73,10 +73,11 @@ function edited({ state, situation }: Draft, subject: Named): Addon {
   };
 }
 
-/** An earlier edit no longer counts if it was reverted, or has changed no object. */
+/** An earlier edit no longer counts if it was reverted, or has changed no object. An error may hide what it has changed. */
 function openEdit(situation: Situation, subject: Named): number | undefined {
-  const { addon } = subject;
-  return addon.firstEdit === undefined || isActive(addon, wantedOf(situation, subject)) ? undefined : addon.firstEdit;
+  const { firstEdit, source } = subject.addon;
+  if (firstEdit === undefined || source?.error !== undefined) return firstEdit;
+  return isActive(subject.addon, wantedOf(situation, subject)) ? undefined : firstEdit;
 }
 
 /** The edits that follow a doubted generation are a change of their own, because they edit files that it has declared. */

@@ -43,7 +43,9 @@ export function activate(draft: Draft, activation: Activation): void {
   if (former !== undefined) rename(draft, former, name);
   const before = draft.state.addons.get(name) ?? activation.addon;
   const history = historyWith(draft, before, activation);
-  const firstEdit = activation.cause === "files" ? undefined : earliestChange(draft, { name, addon: before });
+  // An error may hide a removal, so the edit stays open until it is fixed.
+  const isComplete = activation.cause === "files" && before.source?.error === undefined;
+  const firstEdit = isComplete ? undefined : earliestChange(draft, { name, addon: before });
   for (const [key, member] of placements) draft.putItem(key, itemOf(draft.situation, activation, [key, member]));
   markRemoved(draft, before, activation);
   const addon = { ...before, ...progressOf(draft.situation, before, activation), firstEdit, history };
