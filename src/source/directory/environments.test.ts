@@ -1,3 +1,5 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
 import { DirectorySource } from "./directory-source.ts";
@@ -43,6 +45,18 @@ it("does not wait indefinitely for another file that keeps changing", async () =
   }
 
   expect(await after(0)).toBe("old an even longer override");
+});
+
+it("lists an environment that returns only together with its files", async () => {
+  const { source, after } = await opened();
+  rmSync(join(fixture.path, "_environments/production"), { recursive: true });
+  await after(2_000);
+
+  fixture.put(OVERRIDE, "back");
+
+  expect((await source.scanNow(fixture.signal)).environments?.available).toEqual(["staging"]);
+  expect(await after(500)).toBe("old back");
+  expect((await source.scanNow(fixture.signal)).environments?.available).toEqual(["production", "staging"]);
 });
 
 it("does not read other environments", async () => {
