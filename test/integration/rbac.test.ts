@@ -175,6 +175,8 @@ function reasonToSkip(permission: RbacReport["rights"][number]): string | undefi
     ns === "kube-system" && resource === "configmaps" && names.some((name) => name.startsWith("keelson-"));
   if (isFormer && (verb === "patch" || names[0]?.startsWith("keelson-control")))
     return "used to import an older release's state (former-home.test.ts)";
+  if (verb === "patch" && names[0]?.startsWith("keelson-control"))
+    return "used to fence an older release (fence.nightly.test.ts)";
   const isRevision = resource === "secrets" && ns === "keelson-system";
   if (isRevision && verb === "get") return "used when a revision is read: rollback, history";
   if (isRevision && verb === "delete") return "used when there are too many revisions, 20 by default";

@@ -26,6 +26,8 @@ export interface KeeperPorts {
   readonly importState: (status: OwnConfigMap | undefined, signal: AbortSignal) => Promise<Conversion | undefined>;
   /** Called if the cluster has a state. Another daemon may have stored it since this one imported. */
   readonly discardImport?: () => void;
+  /** Called when the set turns out to have no permission for Secrets. */
+  readonly onUnstored?: ((error: KeelsonError) => void) | undefined;
   /** Loads the manifests that decisions about a state need, before any part can see that state. */
   readonly prepare?: ((state: State, signal: AbortSignal) => Promise<void>) | undefined;
 }
@@ -141,6 +143,7 @@ export class StateKeeper {
       if (!isKeelsonError(error, "Forbidden") || exceedsQuota(error) || store.secretNames.length > 0) throw error;
       const state = withoutRenders(next);
       [this.isUnstored, this.#conversion] = [true, undefined];
+      this.#ports.onUnstored?.(error);
       return state;
     }
   }

@@ -15,7 +15,7 @@ import { StateStore } from "../store/index.ts";
 import type { NodeEntries } from "../store/nodes.ts";
 
 /** Locates a set's state. */
-export interface StateOptions extends Pick<KeeperPorts, "prepare"> {
+export interface StateOptions extends Pick<KeeperPorts, "prepare" | "onUnstored"> {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly set: string;
@@ -54,6 +54,7 @@ export function openState(options: StateOptions): OpenState {
   const keeper = new StateKeeper({
     store,
     prepare: options.prepare,
+    onUnstored: options.onUnstored,
     discardImport: () => nodes?.assume(new Map()),
     async importState(status, signal) {
       const control = await readOwn(client, names.controlConfigMap, signal);

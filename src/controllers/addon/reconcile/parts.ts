@@ -133,7 +133,7 @@ export class SetParts {
   }
 
   #openState(): OpenState {
-    const [{ client, clock }, { set, instance, revisions }] = [this.#ports, this.#options];
+    const [{ client, clock, log }, { set, instance, revisions }] = [this.#ports, this.#options];
     return openState({
       client,
       clock,
@@ -143,6 +143,12 @@ export class SetParts {
       applySet: this.applySet?.id,
       nodes: this.nodes,
       former: this.#context.former,
+      onUnstored: ({ message }) => {
+        if (revisions?.limit)
+          log.warn("There is no history, and so no rollback: {error}; apply the output of keelson rbac", {
+            error: message,
+          });
+      },
       files: () => this.cycle.situation.leader.files,
       prepare: (state, signal) => this.cycle.load(signal, state),
     });
