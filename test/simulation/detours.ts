@@ -279,7 +279,9 @@ export const DETOURS: Readonly<Record<string, StepKind>> = {
     weight: 2,
     variants: ["name", "namespace", "mode"],
     // Skip charts with a Job. The Job deletes itself when it has finished, so rendering the chart again would rerun it.
-    fits: (addon) => addon.kind === "chart" && !has(addon, "job"),
+    // A hook's random value makes the return from another namespace an upgrade.
+    fits: (addon, how) =>
+      addon.kind === "chart" && !has(addon, "job") && !(how === "namespace" && has(addon, "hook-secret")),
     play: (simulation, addon, { how }) => misdescribe(simulation, addon, how!),
   },
   mistype: {

@@ -4,7 +4,8 @@ import type { Machine } from "./machine/machine.ts";
 
 type Report = (object: Live, status: object) => Promise<void>;
 
-const AT = "2030-01-01T00:00:00Z";
+/** In the past for the virtual clock and for the real one. Otherwise a TTL of 0 would not have expired. */
+const AT = "2025-01-01T00:00:00Z";
 const condition = (type: string, reason: string, status = "True") => ({
   type,
   status,

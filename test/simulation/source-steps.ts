@@ -333,6 +333,9 @@ export const SOURCE_STEPS: Readonly<Record<string, StepKind>> = {
     play: async (simulation, addon, step) => {
       const { source } = simulation;
       if (ownedBy(source, addon.id).some((each) => each === step.how)) return;
+      // A pinned or paused add-on that was renamed keeps its objects until the user ends that: see versions.md.
+      const owner = simulation.addons.find(({ id }) => ownedBy(source, id).some((each) => each === step.how));
+      if (owner && simulation.beliefs.isHeld(owner.id) && simulation.disturbed.nameOf(owner) !== owner.id) return;
       await change(simulation, { ...source, owners: { ...source.owners, [step.how!]: addon.id } }, addon, step);
     },
   },
