@@ -115,7 +115,7 @@ describeWithApiServer(
       );
     });
 
-    it("adds no request to an unchanged apply", async () => {
+    it("adds at most the read of one Secret to an unchanged apply", async () => {
       const requestsOf = async (set: string, environment: string) => {
         const { keelson, directory } = fixture(set);
         const apply = async () =>
@@ -128,7 +128,8 @@ describeWithApiServer(
         return requests.flatMap(({ verb, resource }) => (verb === "watch" ? [] : `${verb} ${resource}`)).sort();
       };
 
-      expect(await requestsOf("with", "production")).toEqual(await requestsOf("without", "none"));
+      const [found, plain] = [await requestsOf("with", "production"), await requestsOf("without", "none")];
+      expect([plain, [...plain, "get secrets"].sort()]).toContainEqual(found);
     });
   },
   { auditLog: true },

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { type Clock, systemClock } from "../../../src/async/index.ts";
 import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
@@ -234,6 +235,8 @@ export async function startDaemon(plane: Plane, options: DaemonOptions): Promise
   writeInto(path, options.files ?? {});
   const admissionPath = join(root, "admission-controls");
   writeInto(admissionPath, options.admission ?? {});
+  // A daemon that starts sooner reports that its files keep changing.
+  await pause(SETTLE_MS);
   const daemon = new Daemon(client, path, { ...options, admissionPath, health });
   onTestFinished(() => daemon.stop());
   return daemon;
