@@ -60,7 +60,7 @@ export function directoryCases({ admin, start, deleted }: LocalFixture): void {
     const status = await keelson.statusWhere(admin(), "it is missing", ({ problems }) =>
       problems.some(({ message }) => message.includes("does not exist")),
     );
-    expect([status.phase, status.held.objects]).toEqual(["degraded", []]);
+    expect([status.phase, status.summary.held]).toEqual(["degraded", 0]);
     writeFileSync(`${keelson.directory}.away/c.yaml`, file(configMap(`${set}-c`, "2")));
     renameSync(`${keelson.directory}.away`, keelson.directory);
     await keelson.converged(admin(), 3);

@@ -9,18 +9,19 @@ import { type Program, type ProgramOptions, startProgram } from "./program.ts";
  * Starts the add-on controller on a directory of ten files. The reconcile interval defaults to an hour, so that no periodic
  * reconcile reverts drift during a test.
  */
-export function startAddons(
+export async function startAddons(
   plane: ControlPlane,
   admin: Admin,
   env: ProgramOptions["env"] = { TEST_ADDON_CHECK_INTERVAL_SEC: "3600" },
 ): Promise<Program> {
   const set = fresh("disrupted");
-  return startProgram(plane, {
+  const program = await startProgram(plane, {
     name: "the add-ons",
     set,
     env,
     declare: (directory) => declareTen(admin, directory, set),
   });
+  return Object.assign(program, { confirmPrunes: () => program.keelson.outputOf("prune", "--yes") });
 }
 
 /** Creates a namespace, and writes ten files into `directory` that each declare a ConfigMap in that namespace. */

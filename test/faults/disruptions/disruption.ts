@@ -42,6 +42,8 @@ export interface Subject {
   readonly proxy: FaultProxy;
   readonly declared: Declared;
   signal(signal: NodeJS.Signals): void;
+  /** Confirms the deletions that the program asks about. Absent if it never asks. */
+  confirmPrunes?(): Promise<unknown>;
 }
 
 export interface DisruptionFixture {
