@@ -1,6 +1,6 @@
 import { eventually } from "../../control-plane/index.ts";
 import { PATIENT, startWebhook } from "../fixture/index.ts";
-import { type Disruption, type DisruptionFixture, untilFollowed, untilMet } from "./disruption.ts";
+import { type Disruption, type DisruptionFixture, untilFollowed, untilMet, untilPruned } from "./disruption.ts";
 
 const WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations";
 
@@ -47,11 +47,7 @@ export const clusterDisruptions: readonly Disruption[] = [
       return async () => {
         await plane.restoreEtcd();
         // An object that was pruned after the backup is back, and in no inventory.
-        for (const { name, declared, confirmPrunes } of subjects) {
-          if (confirmPrunes === undefined) continue;
-          const isPruned = () => confirmPrunes().then(async () => (await declared.differences()).length === 0);
-          await eventually(`${name}: the restored object is pruned again`, isPruned, { ...PATIENT, intervalMs: 500 });
-        }
+        await Promise.all(subjects.map(untilPruned));
       };
     },
   },

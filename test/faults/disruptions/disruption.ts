@@ -99,6 +99,13 @@ export async function untilInSync({ name, declared }: Subject): Promise<string |
   return last;
 }
 
+/** Confirms the deletions that the program asks about, until everything is in sync. */
+export async function untilPruned({ name, declared, confirmPrunes }: Subject): Promise<void> {
+  if (confirmPrunes === undefined) return;
+  const isPruned = () => confirmPrunes().then(async () => (await declared.differences()).length === 0);
+  await eventually(`${name}: the confirmed objects are pruned`, isPruned, { ...PATIENT, intervalMs: 500 });
+}
+
 /** Waits until the program has applied all changes. Returns at once for a program that polls. */
 export async function untilFollowed(subject: Subject): Promise<void> {
   if (subject.isWatching) await untilInSync(subject);

@@ -1,4 +1,4 @@
-import { type Disruption, followsChange, forEach, untilMet } from "./disruption.ts";
+import { type Disruption, followsChange, forEach, untilMet, untilPruned } from "./disruption.ts";
 
 /** Matches the API collection paths of the objects that the programs manage. */
 const KEPT = /\/(configmaps|network-attachment-definitions)$/;
@@ -67,7 +67,11 @@ export const networkDisruptions: readonly Disruption[] = [
         proxy.addFault({ method: "GET", path: KEPT }, { kind: "respond", status: 200, body: { ...OLD, items: [] } }),
       ];
       await untilMet(subject, () => answers.slice(1).reduce((sum, { hits }) => sum + hits, 0));
-      return async () => proxy.restore();
+      return async () => {
+        await proxy.restore();
+        // An object whose prune was pending has seemed to be gone, and so has left the inventory.
+        await untilPruned(subject);
+      };
     }),
   },
   {
