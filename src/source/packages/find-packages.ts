@@ -12,6 +12,7 @@ import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDesc
 import { foldersAbove, pathsBelow } from "./folders.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { readKustomization } from "./kustomization-files.ts";
+import { namedObjects } from "./named-objects.ts";
 import {
   describeKustomization,
   isSharedPath,
@@ -62,6 +63,8 @@ export interface InvalidPackage {
   readonly folder: string;
   readonly input: Digest;
   readonly problems: readonly Problem[];
+  /** The objects that the files in its folder name, each as `KIND NAME`. */
+  readonly mentions?: readonly string[];
 }
 
 /** Takes a valid descriptor and its file's bytes. Returns the edited descriptor, or the problems that prevent the edit. */
@@ -97,12 +100,19 @@ export function findPackages(
 /**
  * For an invalid package, adds the digests of all its files to the `input` digest. Every edit in the folder then counts as
  * a change, even if the package's errors stay the same. Such an edit matters for pruning: an object that disappeared from
- * another add-on may have been moved into this package.
+ * another add-on may have been moved into this package. For the same reason, it adds the objects that those files name.
  */
 function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): FoundPackage {
   if (found.kind !== "invalid") return found;
   const files = [...(nested ?? [])].filter(([path]) => isInFolder(path, found.folder));
-  return { ...found, input: digestOf([found.input, files.map(([, { digest }]) => digest).sort()]) };
+  const input = digestOf([found.input, files.map(([, { digest }]) => digest).sort()]);
+  return { ...found, input, mentions: files.flatMap(([, file]) => mentionsIn(file)) };
+}
+
+function mentionsIn(file: SourceFile): readonly string[] {
+  if (isTree(file)) return namedObjects(file.members);
+  const unread = file.problems.flatMap(({ named, identity = named }) => identity ?? []);
+  return [...file.objects, ...unread].map(({ kind, name }) => `${kind} ${name}`);
 }
 
 /** The folders that have a descriptor file, whether it is valid or not. */

@@ -145,12 +145,9 @@ export class PackageFiles {
     if (before?.source.digest === digest) return before;
     if (found.kind === "invalid") {
       const error = describeProblem(found.problems[0]);
-      return { filesDigest, settings, source: { digest, error, mentions: new Set(), protects: new Set() } };
+      return { filesDigest, settings, source: { digest, error, mentions: mentionsOf(written), protects: new Set() } };
     }
-    const mentions = found.tree
-      ? namedObjects(found.tree)
-      : renderManifests(found).map(({ kind, name }) => `${kind} ${name}`);
-    const source = { digest, input: found.input, mentions: new Set(mentions), protects: this.#protectedBy(found) };
+    const source = { digest, input: found.input, mentions: mentionsOf(found), protects: this.#protectedBy(found) };
     return { filesDigest, settings, source };
   }
 
@@ -188,4 +185,12 @@ function settingsOf(found: FoundPackage): Offer["settings"] {
     folder: found.folder,
     ...(found.kind === "valid" && found.annotations?.[PRUNE_ANNOTATION] !== undefined && { confirmsRemoval: true }),
   };
+}
+
+/** The objects that a package's files name, each as `KIND NAME`. */
+function mentionsOf(found: FoundPackage): ReadonlySet<string> {
+  if (found.kind === "invalid") return new Set(found.mentions);
+  return new Set(
+    found.tree ? namedObjects(found.tree) : renderManifests(found).map(({ kind, name }) => `${kind} ${name}`),
+  );
 }
