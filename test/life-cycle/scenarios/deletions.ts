@@ -112,6 +112,15 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     stage.expect(stage.contentOf(cm), `it was deleted after an edit to ${value}`);
   },
 
+  "the readable objects of an add-on with an old error do not wait for older failures": (stage) => {
+    const { deploy, cm, spare } = stage.keys;
+    const broken = { [stage.extra]: { ...plain({ [deploy]: "1", [cm]: "1" }), unreadable: [cm] } };
+    const failing = { [stage.other]: plain({ [spare]: "invalid" }) };
+    stage.add({ ...broken, ...failing });
+    stage.add(failing);
+    stage.expect(!stage.contentOf(deploy), `${pruneOf(stage.cluster.situation(), deploy)?.rule}`);
+  },
+
   "a failure that followed a reverted edit delays no later removal": (stage) => {
     const { deploy, cm, spare } = stage.keys;
     const good = plain({ [deploy]: "1", [cm]: "1" });

@@ -73,11 +73,10 @@ function edited({ state, situation }: Draft, subject: Named): Addon {
   };
 }
 
-/** An earlier edit no longer counts if it was reverted, or has changed no object. An error may hide what it has changed. */
+/** An earlier edit no longer counts if it was reverted, or has changed no object. */
 function openEdit(situation: Situation, subject: Named): number | undefined {
-  const { firstEdit, source } = subject.addon;
-  if (firstEdit === undefined || source?.error !== undefined) return firstEdit;
-  return isActive(subject.addon, wantedOf(situation, subject)) ? undefined : firstEdit;
+  const { addon } = subject;
+  return addon.firstEdit === undefined || isActive(addon, wantedOf(situation, subject)) ? undefined : addon.firstEdit;
 }
 
 /** The edits that follow a doubted generation are a change of their own, because they edit files that it has declared. */
@@ -86,7 +85,10 @@ function changeStart({ settled, doubt, generation }: State): number {
 }
 
 function withSource(draft: Draft, addon: Addon, { source, settings }: { source: Source; settings: Settings }): Addon {
-  if (hasError(source)) return { ...addon, source: despiteError(draft, addon, source) };
+  if (hasError(source)) {
+    const firstError = (addon.source?.error === undefined ? undefined : addon.firstError) ?? addon.firstEdit;
+    return { ...addon, firstError, source: despiteError(draft, addon, source) };
+  }
   const adopted = keepsAdopted(addon, source) ? addon.adopted : undefined;
   return {
     ...addon,

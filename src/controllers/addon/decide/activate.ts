@@ -43,9 +43,7 @@ export function activate(draft: Draft, activation: Activation): void {
   if (former !== undefined) rename(draft, former, name);
   const before = draft.state.addons.get(name) ?? activation.addon;
   const history = historyWith(draft, before, activation);
-  // An error may hide a removal, so the edit stays open until it is fixed.
-  const isComplete = activation.cause === "files" && before.source?.error === undefined;
-  const firstEdit = isComplete ? undefined : earliestChange(draft, { name, addon: before });
+  const firstEdit = activation.cause === "files" ? undefined : earliestChange(draft, { name, addon: before });
   for (const [key, member] of placements) draft.putItem(key, itemOf(draft.situation, activation, [key, member]));
   markRemoved(draft, before, activation);
   const addon = { ...before, ...progressOf(draft.situation, before, activation), firstEdit, history };
@@ -115,13 +113,16 @@ function markRemoved(draft: Draft, addon: Addon, activation: Activation): void {
   const { revision, settled, inventory } = draft.state;
   const cause = removalCause(addon, activation);
   // Without an edit, as in a rollback, the removal is later than all settled changes.
-  const removal = { revision, generation: addon.firstEdit ?? settled + 1, cause };
+  const edit = addon.firstEdit ?? settled + 1;
   // `Unmanaged` also orphans the objects whose prune is pending.
   const keys =
     cause === "unmanaged" ? draft.itemsOf(name).map(([key]) => key) : activeOf(addon).manifests.members.keys();
   for (const key of keys) {
     const item = inventory.get(key);
-    if (item?.addon === name && !version.manifests.members.has(key)) draft.putItem(key, { ...item, removal });
+    if (item?.addon !== name || version.manifests.members.has(key)) continue;
+    // An object that an error has hidden may have been removed at any time since that error began.
+    const generation = item.member?.isUnread === true ? Math.min(addon.firstError ?? edit, edit) : edit;
+    draft.putItem(key, { ...item, removal: { revision, generation, cause } });
   }
 }
 

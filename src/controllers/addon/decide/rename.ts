@@ -36,10 +36,11 @@ function isSplit({ state }: Situation, former: Named, name: AddonName): boolean 
 
 /** Moves the history, the renders, all objects and the edits that have not run yet to the new name. */
 export function rename(draft: Draft, former: Named, name: AddonName): void {
-  const { history, firstRevision, renders, hookObjects = [], namespaceUid, firstEdit } = former.addon;
+  const { history, firstRevision, renders, hookObjects = [], namespaceUid, firstEdit, firstError } = former.addon;
   draft.editAddon(name, (addon) => ({
     history: history.map(withoutGap),
     firstRevision,
+    firstError: firstError ?? addon.firstError,
     firstEdit: (firstEdit ?? Infinity) < (addon.firstEdit ?? Infinity) ? firstEdit : addon.firstEdit,
     renders: [...renders, ...addon.renders],
     hookObjects: [...hookObjects, ...(addon.hookObjects ?? [])],

@@ -57,6 +57,8 @@ export interface Addon {
   readonly settings: Settings;
   /** The first generation of the earliest change whose edit is not active yet. */
   readonly firstEdit?: number | undefined;
+  /** The `firstEdit` of the change since which its files have had an error, or last had one. */
+  readonly firstError?: number | undefined;
   /** The generation of the last edit. */
   readonly lastEdit: number;
   readonly renders: readonly Render[];
