@@ -336,13 +336,14 @@ export class DirectorySource implements Source {
    * Records the scan results that the `FileLedger` does not track: ignored files, mounts, environments and ConfigMap names.
    */
   #noteSurroundings({ ignored, exclusion: latest, mounts: found, environments: listed, configMaps }: ScanResult): void {
+    const { unsettled } = this.#ledger;
     // While any file change is pending, keep listing the mount points that have disappeared. A file's removal takes effect
     // only after a delay, so snapshots still have the files of such a mount. They must list the mount for just as long.
-    const mounts = this.#ledger.unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
+    const mounts = unsettled.size > 0 ? new Set([...this.#mounts, ...found]) : found;
     // For the same reason, a snapshot must not show a new pattern before the files that it hides are gone.
-    const exclusion = this.#ledger.unsettled.size > 0 ? this.#exclusion : latest;
+    const exclusion = unsettled.size > 0 ? this.#exclusion : latest;
     // Nor may it show a new environment without its files, because the add-ons would be applied without those overrides.
-    const arriving = this.#snapshot === undefined ? [] : [...this.#ledger.unsettled];
+    const arriving = this.#snapshot === undefined ? [] : [...unsettled];
     const environments = listed?.filter(
       (name) =>
         this.#available?.includes(name) || !arriving.some((path) => path.startsWith(`${ENVIRONMENTS_FOLDER}/${name}/`)),
