@@ -12,7 +12,7 @@ import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDesc
 import { foldersAbove, pathsBelow } from "./folders.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { readKustomization } from "./kustomization-files.ts";
-import { namedObjects } from "./named-objects.ts";
+import { objectsNamedIn } from "./named-objects.ts";
 import {
   describeKustomization,
   isSharedPath,
@@ -106,13 +106,7 @@ function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): Fo
   if (found.kind !== "invalid") return found;
   const files = [...(nested ?? [])].filter(([path]) => isInFolder(path, found.folder));
   const input = digestOf([found.input, files.map(([, { digest }]) => digest).sort()]);
-  return { ...found, input, mentions: files.flatMap(([, file]) => mentionsIn(file)) };
-}
-
-function mentionsIn(file: SourceFile): readonly string[] {
-  if (isTree(file)) return namedObjects(file.members);
-  const unread = file.problems.flatMap(({ named, identity = named }) => identity ?? []);
-  return [...file.objects, ...unread].map(({ kind, name }) => `${kind} ${name}`);
+  return { ...found, input, mentions: files.flatMap(([, file]) => objectsNamedIn(file)) };
 }
 
 /** The folders that have a descriptor file, whether it is valid or not. */

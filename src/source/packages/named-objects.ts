@@ -1,8 +1,8 @@
 // Searches a chart's templates or a kustomization's resources for an object, without rendering them.
-import { type ManifestObject, namespaceOf, protectionsOf } from "../../manifest/index.ts";
+import { type ManifestObject, namespaceOf, protectionsOf, type SourceFile } from "../../manifest/index.ts";
 import { hasProtection, MODE_LABEL } from "../../object/index.ts";
 import { FileError } from "../directory/file-system.ts";
-import type { PackageFiles } from "../directory/package-tree.ts";
+import { isTree, type PackageFiles } from "../directory/package-tree.ts";
 
 const KIND = /^kind:[ \t]*["']?(\w+)/m;
 /** The value of `metadata`: the rest of its line, and the following lines that are indented, comments or template actions. */
@@ -23,6 +23,13 @@ export function namedObjects(tree: PackageFiles): readonly string[] {
     return false;
   });
   return names;
+}
+
+/** Like {@link namedObjects}, for one file of a snapshot. Its invalid documents count too. */
+export function objectsNamedIn(file: SourceFile): readonly string[] {
+  if (isTree(file)) return namedObjects(file.members);
+  const unread = file.problems.flatMap(({ named, identity = named }) => identity ?? []);
+  return [...file.objects, ...unread].map(({ kind, name }) => `${kind} ${name}`);
 }
 
 /**
