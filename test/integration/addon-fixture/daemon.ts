@@ -1,7 +1,6 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
 import { onTestFinished } from "vitest";
 import { type Clock, systemClock } from "../../../src/async/index.ts";
 import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
@@ -24,7 +23,7 @@ import { createLogger } from "../../../src/log/index.ts";
 import { ApiHealth } from "../../../src/setup/index.ts";
 import { DirectorySource, type Source } from "../../../src/source/index.ts";
 import { healthyVersionOf } from "../../control-plane/healthy-versions.ts";
-import { eventually } from "../../control-plane/index.ts";
+import { eventually, pause } from "../../control-plane/index.ts";
 import { clientOf, type Live } from "./admin.ts";
 import type { Plane } from "./embedded-plane.ts";
 import { PRUNE } from "./policy.ts";
