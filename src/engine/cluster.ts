@@ -22,6 +22,8 @@ export interface Cluster {
    * Reusing that summary avoids comparing thousands of objects with their manifests twice. Default: nothing is reused.
    */
   readonly seen?: (desired: DesiredObject, state: KubeObject["metadata"]) => LiveRecord | undefined;
+  /** Whether a user has confirmed the `HeldChange` with this digest. Default: no. */
+  readonly isConfirmed?: (digest: string) => boolean;
   /** Returns the mask for the set's Secrets. */
   readonly mask?: () => SecretMask;
   /** @deprecated It has no effect, because the engine masks the values of its own Secrets. */

@@ -41,6 +41,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
   readonly limit: PruneLimit | undefined;
   /** Milliseconds to wait after a file is removed before any of its objects is deleted. */
   readonly settleMs: number;
+  /** Milliseconds for which a claim, volume, Namespace or CRD outside a package must stay removed. Default 0. */
+  readonly dataSettleMs?: number | undefined;
 }
 
 /** The engine state that must survive a restart. Stored as JSON. */

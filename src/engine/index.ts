@@ -23,7 +23,7 @@
  * labels (the {@link SetIdentity} does), elect leaders, or cache whole objects.
  */
 
-export { HeldChange, heldChangeOf } from "./actions/held-change.ts";
+export { HeldChange, heldChangeOf, heldRecreationOf } from "./actions/held-change.ts";
 export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
 export { previewWrite } from "./actions/preview.ts";
 export { isRecreatable, mayRecreate } from "./actions/recreate.ts";
@@ -66,6 +66,7 @@ export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
 export { type Finding, type Found, reasonIdOf } from "./prune/finding.ts";
 export { Inventory } from "./prune/inventory.ts";
 export { findNeeds } from "./prune/needs.ts";
+export { type OwnedClaims, ownedClaims } from "./prune/owned-claims.ts";
 export { setObjects } from "./prune/reads.ts";
 export type { RemovalSource } from "./prune/removal-source.ts";
 export { isMounted, mentionsIn, ROLLOUT_KINDS } from "./prune/rollouts.ts";

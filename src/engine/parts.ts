@@ -111,7 +111,8 @@ export function createParts(
   const lifted = new LiftedWebhooks(cluster, objects, options.webhooks);
   lifted.remember(state?.webhooks);
   const seen: Cluster["seen"] = (desired, state) => watches.records.seen(desired, state);
-  const worker: Worker = new Worker({ ...cluster, seen, mask: () => objects.mask }, options, {
+  const isConfirmed = (digest: string): boolean => judge.isConfirmed(digest);
+  const worker: Worker = new Worker({ ...cluster, seen, isConfirmed, mask: () => objects.mask }, options, {
     objects,
     watches,
     judge,

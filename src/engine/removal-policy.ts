@@ -98,6 +98,8 @@ export interface RemovalOrigin {
   readonly file: string | undefined;
   /** It is equal for objects that one change of the source has removed. */
   readonly change: number | undefined;
+  /** When this process first saw the removal, in monotonic milliseconds. */
+  readonly removedAt?: number | undefined;
 }
 
 /** The removal policies of a set's add-ons. */

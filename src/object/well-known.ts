@@ -72,3 +72,11 @@ export const HOOK_ATTEMPT_ANNOTATION = "keelson.dev/hook-attempt";
 export const SET_LABEL = "keelson.dev/set";
 /** The field manager of the objects that Helm hooks create. */
 export const HOOK_MANAGER = "keelson-hook";
+
+/**
+ * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
+ * Treating such CRDs as built-in is safe, because their resources can be deleted without an operator.
+ */
+export function isCustomResource({ group }: GroupKind): boolean {
+  return group.includes(".") && !group.endsWith(".k8s.io");
+}

@@ -26,6 +26,7 @@ import { yieldsFields } from "../yielded-fields.ts";
 import { isAdoption } from "./adoption.ts";
 import { handOverOf, wasCompared } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
+import { heldRecreationOf } from "./held-change.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
 import { mayRecreate, recreate } from "./recreate.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
@@ -44,6 +45,7 @@ const UNKNOWN_FIELDS =
 /** The state of one apply of an object, shared by all its retries and repairs. */
 interface Attempt {
   readonly cluster: Cluster;
+  readonly step: ApplyStep | CreateStep;
   readonly desired: DesiredObject;
   readonly resource: ApiResource;
   readonly signal: AbortSignal;
@@ -86,6 +88,7 @@ export async function applyObject(
   const tree = desiredTree(desired, cluster.identity, isAdopted);
   const attempt: Attempt = {
     cluster,
+    step,
     desired,
     resource,
     signal,
@@ -178,8 +181,10 @@ function repairFor(error: KeelsonError, attempt: Attempt): Repair | undefined {
 }
 
 async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
+  const { cluster, step, desired, signal } = attempt;
+  const held = await heldRecreationOf(cluster, step, signal);
+  if (held !== undefined && cluster.isConfirmed?.(held.digest) !== true) throw held;
   attempt.remarks.push("recreated: an immutable field changed");
-  const { cluster, desired, signal } = attempt;
   const initial = initialTree(desired, cluster.identity);
   const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
     recreate(cluster, desired, { tree, signal }),

@@ -26,6 +26,11 @@ export function isRecreatable(kind: GroupKind): boolean {
   return !NEVER_RECREATED.has(groupKindKey(kind));
 }
 
+/** A recreated StatefulSet leaves its Pods and claims, so that they keep running and the new one adopts them. */
+export function orphansDependents(kind: GroupKind): boolean {
+  return groupKindKey(kind) === "StatefulSet.apps";
+}
+
 const GONE_TIMEOUT_MS = 30_000;
 const GONE_POLL_MS = 100;
 
@@ -56,8 +61,7 @@ export async function recreate(
   const { uid, resourceVersion } = live.metadata;
   await client.delete(resource, targetOf(ref), {
     signal,
-    // Orphan a StatefulSet's Pods, so that they keep running and the new StatefulSet adopts them.
-    ...(groupKindKey(ref) === "StatefulSet.apps" ? { propagationPolicy: "Orphan" } : {}),
+    ...(orphansDependents(ref) ? { propagationPolicy: "Orphan" } : {}),
     ...(uid === undefined ? {} : { uid }),
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
   });

@@ -1,12 +1,13 @@
 import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
-import type { OwnerReference } from "../../object/index.ts";
 import {
   describeRef,
   type GroupKind,
   groupKindKey,
+  isCustomResource,
   type KubeObject,
   type ObjectRef,
+  type OwnerReference,
   parseApiVersion,
   parseRefKey,
   refKey,
@@ -16,7 +17,6 @@ import type { Cluster } from "../cluster.ts";
 import type { DesiredObject, DesiredSet } from "../desired.ts";
 import { isAppliedBy } from "../set.ts";
 import type { Obstacle } from "../step.ts";
-import { isCustomResource } from "./needs.ts";
 
 /** Kinds that do not count as a Namespace's contents, because they are created automatically or only mirror other objects. */
 const NOT_COUNTED: ReadonlySet<string> = new Set([

@@ -75,6 +75,8 @@ export interface PruneFacts {
   /** Pruning is disabled, for example by `--no-prune`. */
   readonly isOff: boolean;
   readonly pruneSettleMs: number;
+  /** See `PrunePolicy.dataSettleMs`. */
+  readonly dataSettleMs?: number | undefined;
   /** Default: any number of objects. */
   readonly pruneLimit?: PruneLimit | undefined;
   /** Counts the set's objects in the cluster. Only called if `pruneLimit` is a percentage. */

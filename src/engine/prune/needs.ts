@@ -3,11 +3,23 @@
 
 import { Limiter } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import type { GroupKind, KubeObject, ObjectRef } from "../../object/index.ts";
-import { fieldOf, groupKindKey, isJsonObject, isWorkload, parseJson, refKey, refOf } from "../../object/index.ts";
+import {
+  fieldOf,
+  type GroupKind,
+  groupKindKey,
+  isCustomResource,
+  isJsonObject,
+  isWorkload,
+  type KubeObject,
+  type ObjectRef,
+  parseJson,
+  refKey,
+  refOf,
+} from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { SERVICE_CALLERS } from "../phase.ts";
+import type { OwnedClaims } from "./owned-claims.ts";
 import { mentionsIn } from "./rollouts.ts";
 
 /** A dependency of the object `by` on other objects. All objects are identified by key. */
@@ -20,7 +32,9 @@ export type Need =
    * The custom resources in `resources` have finalizers. `by` is the key of their CRD or, for a single custom resource,
    * that resource's key.
    */
-  | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] };
+  | { readonly kind: "finalizers"; readonly by: string; readonly resources: readonly string[] }
+  /** Deleting `by` would delete claims, or may do so. */
+  | ({ readonly kind: "claims"; readonly by: string } & OwnedClaims);
 
 /** An object of the set that exists, or is about to be created. */
 export interface SetObject {
@@ -32,14 +46,6 @@ export interface SetObject {
 
 const NAMED_BY_PODS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim"]);
 const PARALLEL = 8;
-
-/**
- * Whether a kind is a custom resource. Built-in groups have no dot or end in `.k8s.io`. A few CRDs use that suffix too.
- * Treating such CRDs as built-in is safe, because their resources can be deleted without an operator.
- */
-export function isCustomResource({ group }: GroupKind): boolean {
-  return group.includes(".") && !group.endsWith(".k8s.io");
-}
 
 /**
  * Finds the dependencies that may involve the objects in `toRemove`. Sends no request if nothing can depend on objects of

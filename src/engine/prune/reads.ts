@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import type { ObjectRef } from "../../object/index.ts";
+import { compareText, type ObjectRef } from "../../object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
@@ -10,6 +10,7 @@ import type { Obstacle } from "../step.ts";
 import { foreignContents, isContainer } from "./contents.ts";
 import type { PruneFacts } from "./facts.ts";
 import { findNeeds, type Need, type SetObject } from "./needs.ts";
+import { ownedClaims } from "./owned-claims.ts";
 import { isMounted, Rollouts } from "./rollouts.ts";
 
 /** The API requests that {@link ClusterReads} sends. */
@@ -53,7 +54,7 @@ const NEEDS_MS = 20_000;
 const OBSTACLE_MS = 10 * 60_000;
 const PASSING_MS = 10_000;
 
-/** The requests for a real cluster. Dependencies between objects are read only if the set has a source. */
+/** The requests for a real cluster. Dependencies other than claims are read only if the set has a source. */
 export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: boolean): Requests {
   const isAsDeclared = (key: string): boolean => {
     const { desired, decision } = objects.get(key) ?? {};
@@ -69,9 +70,14 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
   return {
     obstacleTo: (ref, isBeingRemoved, signal) =>
       isContainer(ref) ? foreignContents(cluster, { ref, isBeingRemoved }, signal) : rollouts().needing(ref, signal),
-    needsOf: hasSource
-      ? (toRemove, signal) => findNeeds(cluster, { objects: setObjects(objects.all), toRemove }, signal)
-      : undefined,
+    async needsOf(toRemove, signal) {
+      const [owned, needs] = await Promise.all([
+        ownedClaims(cluster, toRemove, signal),
+        hasSource ? findNeeds(cluster, { objects: setObjects(objects.all), toRemove }, signal) : [],
+      ]);
+      const owners = [...owned].sort(([a], [b]) => compareText(a, b));
+      return [...needs, ...owners.map(([by, claims]): Need => ({ kind: "claims", by, ...claims }))];
+    },
   };
 }
 

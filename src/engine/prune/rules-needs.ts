@@ -1,11 +1,12 @@
 // The fourth group of prune rules: does a remaining object still need the removed one?
 
-import { describeRef, isWorkload, parseRefKey } from "../../object/index.ts";
+import { describeRef, isCustomResource, isWorkload, parseRefKey } from "../../object/index.ts";
 import { declaredWithin, describeSome, isContainer } from "./contents.ts";
 import type { Batch, PruneFacts, Removed, Rule } from "./facts.ts";
 import { type Found, isBrief } from "./finding.ts";
-import { isCustomResource, type Need } from "./needs.ts";
+import type { Need } from "./needs.ts";
 import { operatorsAmong } from "./operators.ts";
+import { describeOwned } from "./owned-claims.ts";
 
 type Findings = Iterable<readonly [string, Found]>;
 
@@ -17,7 +18,12 @@ export const INTERVAL_MS = 60_000;
  * The rules that check dependencies between objects ({@link Need}). Their results can change only when the dependencies are
  * read from the cluster again.
  */
-export const NEED_RULE_NAMES: ReadonlySet<string> = new Set(["finalizers", "backend", "in-pod-template"]);
+export const NEED_RULE_NAMES: ReadonlySet<string> = new Set([
+  "owns-claims",
+  "finalizers",
+  "backend",
+  "in-pod-template",
+]);
 
 export const NEED_RULES: readonly Rule[] = [
   {
@@ -44,6 +50,14 @@ export const NEED_RULES: readonly Rule[] = [
       const until = "the source declares nothing in it";
       return { effect: "wait", isFirm: true, message, until, untilMs: now + INTERVAL_MS };
     },
+  },
+  {
+    name: "owns-claims",
+    doc: [
+      "The garbage collector would delete a PersistentVolumeClaim with it: see [owners of claims](#owners-of-claims).",
+      "needs confirmation (leftover); held while Keelson cannot tell",
+    ],
+    findAll: claimOwners,
   },
   {
     name: "finalizers",
@@ -109,6 +123,19 @@ export function* callersOf(
     const isRest = ({ live }: Removed): boolean =>
       packages.has(live.package ?? "") && !callers.has(live.key) && !isCustomResource(live.ref);
     yield [need.by, packages.size === 0 ? own : [...own, ...batch.objects.filter(isRest)]];
+  }
+}
+
+function* claimOwners(_: Batch, facts: PruneFacts): Findings {
+  for (const need of facts.needs ?? []) {
+    if (need.kind !== "claims") continue;
+    const found = { message: describeOwned(need), isData: true };
+    yield [
+      need.by,
+      need.doubt === undefined
+        ? { ...found, effect: "confirm", isLeftOver: true, isExact: true, isWarning: true }
+        : needed({ ...found, until: "a later check finds no claim" }, facts),
+    ];
   }
 }
 

@@ -1,11 +1,11 @@
 // The last group of prune rules: must another object be deleted first? A confirmation does not change the order.
 
-import { describeRef, parseRefKey } from "../../object/index.ts";
+import { formatDuration } from "../../async/index.ts";
+import { describeRef, holdsData, isCustomResource, parseRefKey } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { isContainer } from "./contents.ts";
 import { type Batch, type PruneFacts, type Removed, type Rule, removedOf } from "./facts.ts";
 import { type Finding, type Found, isHolding } from "./finding.ts";
-import { isCustomResource } from "./needs.ts";
 import { definedGroup, operatorsAmong } from "./operators.ts";
 import { callersOf, INTERVAL_MS } from "./rules-needs.ts";
 
@@ -39,6 +39,14 @@ export const ORDER_RULES: readonly Rule[] = [
     find: () => undefined,
   },
   {
+    name: "data-just-left",
+    doc: [
+      "It is a plain claim, PersistentVolume, Namespace or CRD, and a daemon has missed it for less than one check interval (60 s).",
+      "deleted when that time has passed, or you have confirmed another finding",
+    ],
+    findAll: recentData,
+  },
+  {
     name: HOOKS_FIRST,
     doc: ["The pre-delete hooks of its package have not finished.", "deleted when they have"],
     find: ({ policy: { hold } }, { now }) =>
@@ -69,6 +77,16 @@ function ordered(message: string, until: string | undefined, untilMs: number | u
 
 function toRemove(batch: Batch): readonly Removed[] {
   return batch.objects.filter(({ live }) => batch.isBeingRemoved(live.key));
+}
+
+/** kube-addon-manager looked once in each interval, so a folder that was missing for a moment rarely cost it any data. */
+function* recentData(batch: Batch, { dataSettleMs = 0, policies, now }: PruneFacts): Findings {
+  for (const { live, entry } of dataSettleMs === 0 ? [] : toRemove(batch)) {
+    if (live.package !== undefined || !holdsData(live.ref) || batch.isRequested(live)) continue;
+    const untilMs = (policies?.originOf?.(live.key)?.removedAt ?? entry.sinceMs) + dataSettleMs;
+    const until = `it has been missing for ${formatDuration(dataSettleMs)}`;
+    if (untilMs > now) yield [live.key, ordered("it has data, and its file may return", until, untilMs)];
+  }
 }
 
 function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {

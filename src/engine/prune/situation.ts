@@ -50,6 +50,7 @@ export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
     },
     now: clock.monotonic(),
     pruneSettleMs: prune.settleMs,
+    dataSettleMs: prune.dataSettleMs,
     pruneLimit: prune.limit,
     leaving: leavingIn(objects),
     countOurs: () => [...objects.all].filter(({ live }) => live?.isProven).length,

@@ -6,15 +6,17 @@ import {
   type ProblemReport,
   type SummaryReport,
 } from "../../controllers/addon/index.ts";
-import type { DesiredObject } from "../../engine/index.ts";
 import {
   type Change,
+  type DesiredObject,
   type DesiredSet,
   describePause,
   describeReason,
   type EngineStatus,
   failureOrigin,
+  HeldChange,
   heldChangeOf,
+  heldRecreationOf,
   isHeld,
   maskOf,
   type Plan,
@@ -153,8 +155,7 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
   const bare = bareStep(step);
   try {
     const held = await heldChangeOf(input, step, signal);
-    if (held !== undefined && "desired" in step)
-      return { kind: "refused", problem: { ...step.desired.origin, message: held.message + outlookFor(step, plan) } };
+    if (held !== undefined) throw held;
     const warnings = new Set<string>();
     const context = {
       client,
@@ -165,6 +166,8 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
       onWarning: (text: string) => warnings.add(text),
     };
     const { diff, takes, restarts, recreates, remark, isOnlyMasks } = await diffOfStep(step, context);
+    const loss = recreates && (await heldRecreationOf(input, step, signal));
+    if (loss !== undefined) throw loss;
     if (isOnlyMasks && isMaskUpdate(step)) return { kind: "nothing", maskUpdate: bare };
     if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
     const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;
@@ -179,6 +182,8 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
     return { kind: "step", report: { ...bare, reason, diff: maskGenerated(step, diff), ...more } };
   } catch (error) {
     if (isAborted(error)) throw error;
+    if (error instanceof HeldChange && "desired" in step)
+      return { kind: "refused", problem: { ...step.desired.origin, message: error.message + outlookFor(step, plan) } };
     if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
       const place = placeOfError(input.root, failureOrigin(step.desired.manifest, error), error);
       const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;

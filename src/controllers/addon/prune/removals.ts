@@ -10,7 +10,7 @@ import {
   type RuleName,
 } from "../../../engine/index.ts";
 import { groupKindKey, parseRefKey } from "../../../object/index.ts";
-import { awaitedDeleteHooks, isChanging, type Requests, type State } from "../decide/index.ts";
+import { awaitedDeleteHooks, type Item, isChanging, type Requests, type State } from "../decide/index.ts";
 import { Findings } from "./findings.ts";
 import { StoredOrder } from "./order.ts";
 import { policyOf } from "./policy.ts";
@@ -37,6 +37,8 @@ export class Removals {
    */
   readonly confirmed: Requests["confirmed"];
   readonly #ports: RemovalsPorts;
+  /** A state that is read again has new records, so its timers restart. */
+  readonly #seenAt: WeakMap<NonNullable<Item["removal"]>, number> = new WeakMap();
   #findings: Findings | undefined;
 
   constructor(ports: RemovalsPorts) {
@@ -99,9 +101,12 @@ export class Removals {
   }
 
   #originOf(engineKey: string): RemovalOrigin | undefined {
-    const { view } = this.#ports;
+    const { view, clock } = this.#ports;
     const item = view.state.inventory.get(view.keyOf(engineKey));
-    return item && { addon: item.addon, file: item.member?.file, change: item.removal?.generation };
+    if (item === undefined) return undefined;
+    const { addon, member, removal } = item;
+    if (removal !== undefined && !this.#seenAt.has(removal)) this.#seenAt.set(removal, clock.monotonic());
+    return { addon, file: member?.file, change: removal?.generation, removedAt: removal && this.#seenAt.get(removal) };
   }
 
   get #current(): Findings {

@@ -193,7 +193,7 @@ export class SetParts {
     const options: EngineOptions = {
       ...context.engine,
       // The state tells when the files have settled.
-      prune: { ...prune, settleMs: 0, order },
+      prune: { ...prune, settleMs: 0, dataSettleMs: context.mode === "daemon" ? intervalMs : 0, order },
       source,
       inventory,
       gate: async (desired) => this.feed.complete(desired),

@@ -42,7 +42,10 @@ export interface SetOptions {
   readonly usesStoredOverrides?: boolean | undefined;
   /** How Helm and kustomize are run. */
   readonly render?: RenderSettings;
-  /** The longest delay between retries of an API request; default: a minute. */
+  /**
+   * The check interval: the longest delay between retries of an API request (default: a minute), and how long a daemon waits
+   * before it deletes plain data (default: not at all).
+   */
   readonly intervalMs?: number;
   /** True if leader election is off. Other running daemons are then detected by a liveness check: see `config-maps/guard.ts`. */
   readonly isUnelected: boolean;

@@ -1,0 +1,154 @@
+// Reads PersistentVolumeClaims, and follows their owner references upwards.
+import { throwIfAborted, withTimeout } from "../../async/index.ts";
+import { isKeelsonError, messageOf } from "../../errors/index.ts";
+import type { ApiResource, KubeClient } from "../../kube/index.ts";
+import {
+  type GroupKind,
+  groupKindKey,
+  groupVersionKindOf,
+  type KubeObject,
+  type OwnerReference,
+  refKey,
+} from "../../object/index.ts";
+
+/** An object, with those whose deletion takes it along. */
+export interface Dependent {
+  readonly key: string;
+  readonly namespace: string;
+  /** Those that still exist. */
+  readonly owners: Dependent[];
+  /** Its Namespace and its CRD. */
+  readonly containers: Dependent[];
+}
+
+/** The claims of a namespace, or of the cluster. */
+export interface Claims {
+  readonly claims: readonly Dependent[];
+  /** Why some claims or owners are not known, and what to do. */
+  readonly doubt: string | undefined;
+}
+
+type Metadata = KubeObject["metadata"];
+
+/** The objects of one kind, by `NAMESPACE/NAME`. They are undefined if the list has failed. */
+interface Listed {
+  readonly resource: ApiResource | undefined;
+  readonly objects: ReadonlyMap<string, Metadata> | undefined;
+}
+
+/** One walk upwards from the claims of `scope`, which is "" for the cluster. */
+interface Walk {
+  readonly scope: string;
+  readonly seen: Map<string, Dependent>;
+  readonly lists: Map<string, Promise<Listed>>;
+  doubt?: string;
+}
+
+const CLAIM: GroupKind = { group: "", kind: "PersistentVolumeClaim" };
+const NAMESPACE: GroupKind = { group: "", kind: "Namespace" };
+const CRD: GroupKind = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
+/** A list of custom resources can need a conversion webhook, which hangs while the network is down. */
+const CUSTOM_LIST_MS = 3_000;
+
+/** Lists only metadata, and each kind once for each walk. */
+export class OwnerGraph {
+  readonly #client: KubeClient;
+  readonly #signal: AbortSignal;
+
+  constructor(client: KubeClient, signal: AbortSignal) {
+    this.#client = client;
+    this.#signal = signal;
+  }
+
+  /** The claims that an object of this namespace can own. Pass "" for a cluster-scoped object. */
+  async claimsIn(scope: string): Promise<Claims> {
+    const walk: Walk = { scope, seen: new Map(), lists: new Map() };
+    const listed = await this.#list(walk, CLAIM);
+    const data = [...(listed.objects?.values() ?? [])].filter((claim) => !isGoing(claim) && !isEphemeral(claim));
+    const claims = await Promise.all(data.map((claim) => this.#visit(walk, CLAIM, claim)));
+    return { claims, doubt: walk.doubt };
+  }
+
+  async #visit(walk: Walk, kind: GroupKind, metadata: Metadata): Promise<Dependent> {
+    const { namespace = "", name = "", ownerReferences = [] } = metadata;
+    const key = refKey({ ...kind, namespace, name });
+    const known = walk.seen.get(key);
+    if (known !== undefined) return known;
+    const object: Dependent = { key, namespace, owners: [], containers: [] };
+    walk.seen.set(key, object);
+    const owners = await Promise.all(ownerReferences.map((owner) => this.#ownerOf(walk, owner, namespace)));
+    object.owners.push(...owners.flat());
+    // Only a cluster-scoped object can take a Namespace or CRD along.
+    if (walk.scope === "") object.containers.push(...(await this.#containersOf(walk, kind, namespace)));
+    return object;
+  }
+
+  async #ownerOf(walk: Walk, owner: OwnerReference, within: string): Promise<readonly Dependent[]> {
+    const kind = groupVersionKindOf(owner);
+    const { resource, objects } = await this.#list(walk, kind);
+    const namespace = resource?.namespaced === false ? "" : within;
+    // An owner that cannot be read is assumed to exist.
+    if (objects === undefined) return [await this.#visit(walk, kind, { namespace, name: owner.name })];
+    const found = objects.get(`${namespace}/${owner.name}`);
+    return found?.uid === owner.uid && !isGoing(found) ? [await this.#visit(walk, kind, found)] : [];
+  }
+
+  async #containersOf(walk: Walk, kind: GroupKind, namespace: string): Promise<readonly Dependent[]> {
+    const containers: Dependent[] = [];
+    if (kind !== CRD && kind.group.includes(".")) {
+      const { resource } = await this.#list(walk, kind);
+      containers.push(await this.#visit(walk, CRD, { name: `${resource?.resource}.${kind.group}` }));
+    }
+    if (namespace !== "") {
+      const { objects } = await this.#list(walk, NAMESPACE);
+      containers.push(await this.#visit(walk, NAMESPACE, objects?.get(`/${namespace}`) ?? { name: namespace }));
+    }
+    return containers;
+  }
+
+  #list(walk: Walk, kind: GroupKind): Promise<Listed> {
+    const listed = walk.lists.get(groupKindKey(kind)) ?? this.#read(walk, kind);
+    walk.lists.set(groupKindKey(kind), listed);
+    return listed;
+  }
+
+  async #read(walk: Walk, kind: GroupKind): Promise<Listed> {
+    const signal = kind.group.includes(".") ? withTimeout(this.#signal, CUSTOM_LIST_MS) : this.#signal;
+    const objects = new Map<string, Metadata>();
+    let resource: ApiResource | undefined;
+    try {
+      resource = await this.#client.discovery.preferred(kind, signal);
+      if (resource === undefined) return { resource, objects };
+      const namespace = resource.namespaced ? walk.scope : "";
+      for await (const page of this.#client.list(resource, { namespace, metadataOnly: true, signal }))
+        for (const { metadata } of page.objects) objects.set(`${metadata.namespace ?? ""}/${metadata.name}`, metadata);
+      return { resource, objects };
+    } catch (error) {
+      throwIfAborted(this.#signal);
+      if (!isKeelsonError(error)) throw error;
+      walk.doubt ??= describeFailure(error, resource === undefined ? groupKindKey(kind) : nameOf(resource));
+      return { resource, objects: undefined };
+    }
+  }
+}
+
+function isGoing({ deletionTimestamp }: Metadata): boolean {
+  return deletionTimestamp !== undefined;
+}
+
+/** The claim of a generic ephemeral volume belongs to its Pod, and is named `POD-VOLUME`. */
+function isEphemeral({ name = "", ownerReferences = [] }: Metadata): boolean {
+  return ownerReferences.some(
+    (owner) => owner.apiVersion === "v1" && owner.kind === "Pod" && name.startsWith(`${owner.name}-`),
+  );
+}
+
+function nameOf({ resource, group }: ApiResource): string {
+  return group === "" ? resource : `${resource}.${group}`;
+}
+
+function describeFailure(error: unknown, resources: string): string {
+  return isKeelsonError(error, "Forbidden")
+    ? `Keelson lacks the permission to list ${resources}; grant it`
+    : `${resources} cannot be listed: ${messageOf(error)}`;
+}
