@@ -1,4 +1,4 @@
-import type { ManifestObject } from "../manifest/index.ts";
+import type { Identity, ManifestObject } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
 import type { ChartVersion, Expiry } from "../render/index.ts";
 import type { InputParts } from "../source/index.ts";
@@ -16,9 +16,9 @@ export interface Render extends RenderDetails {
   readonly objects: readonly ManifestObject[];
   readonly hooks: readonly ManifestObject[];
   /** The objects that have generated or looked-up values, by identity. Undefined if that is not known. */
-  readonly generated?: ReadonlySet<string> | undefined;
+  readonly generated?: ReadonlySet<Identity> | undefined;
   /** The uid of the live object from which each object has copied those values. */
-  readonly inherited?: ReadonlyMap<string, string> | undefined;
+  readonly inherited?: ReadonlyMap<Identity, string> | undefined;
 }
 
 /** A render's metadata, without its objects. */

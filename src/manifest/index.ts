@@ -12,6 +12,7 @@
 
 export { describeArgoHook, describeHooksOutsideSync, isHookOutsideSync } from "./argo-hooks.ts";
 export { flatten } from "./flatten.ts";
+export { byIdentity, type Identified, type Identity, identityOf, missingFrom } from "./identity.ts";
 export { withLiveIgnoredFields } from "./ignored-fields.ts";
 export { imagesOf, versionOfObjects } from "./images.ts";
 export { Interner } from "./interner.ts";

@@ -1,12 +1,10 @@
-import type { ManifestObject } from "../manifest/index.ts";
-import { inPackage, loadText, namespaceOf } from "../manifest/index.ts";
+import { identityOf, inPackage, loadText, type ManifestObject } from "../manifest/index.ts";
 import {
   digestOf,
   fieldDiff,
   fieldOf,
   isJsonObject,
   type KubeObject,
-  parseApiVersion,
   parseJson,
   stringifyJson,
   withoutMasks,
@@ -19,7 +17,7 @@ import { isFromCrds } from "../source/index.ts";
  * generates, such as random passwords.
  */
 export function differences(before: readonly ManifestObject[], after: readonly ManifestObject[]): readonly string[] {
-  const [earlier, later] = [byIdentity(before), byIdentity(after)];
+  const [earlier, later] = [byRole(before), byRole(after)];
   return [...new Map([...earlier, ...later])].flatMap(([key, { kind, name }]) =>
     changedFields(earlier.get(key), later.get(key)).map((field) => `${kind} ${name}: ${field}`),
   );
@@ -33,9 +31,9 @@ export function withGenerated(
   objects: readonly ManifestObject[],
   second: readonly ManifestObject[],
 ): readonly ManifestObject[] {
-  const twins = byIdentity(second);
+  const twins = byRole(second);
   return objects.map((object) => {
-    const twin = twins.get(identityOf(object));
+    const twin = twins.get(roleOf(object));
     if (twin === undefined || twin.body === object.body) return object;
     const { isChart: _, ...ref } = object.package ?? {};
     const digest = digestOf([common(contentOf(object), contentOf(twin)), ref]);
@@ -52,10 +50,10 @@ export function withAdditions(
   objects: readonly ManifestObject[],
   rendered: readonly ManifestObject[],
 ): { readonly kept: readonly ManifestObject[]; readonly added: readonly ManifestObject[] } {
-  const [earlier, later] = [byIdentity(objects), byIdentity(rendered)];
+  const [earlier, later] = [byRole(objects), byRole(rendered)];
   return {
-    kept: objects.map((object) => withApiVersion(object, later.get(identityOf(object))?.apiVersion)),
-    added: rendered.filter((object) => !earlier.has(identityOf(object))),
+    kept: objects.map((object) => withApiVersion(object, later.get(roleOf(object))?.apiVersion)),
+    added: rendered.filter((object) => !earlier.has(roleOf(object))),
   };
 }
 
@@ -76,7 +74,7 @@ function common(value: unknown, other: unknown): unknown {
 
 /** Keeps only the last of duplicate objects. If a chart renders an object twice, Helm applies both, so the last one wins. */
 export function lastOfEach(objects: readonly ManifestObject[]): readonly ManifestObject[] {
-  return [...byIdentity(objects).values()];
+  return [...byRole(objects).values()];
 }
 
 /**
@@ -85,10 +83,10 @@ export function lastOfEach(objects: readonly ManifestObject[]): readonly Manifes
  * files exist.
  */
 export function describeShadowed(objects: readonly ManifestObject[]): readonly string[] {
-  const last = byIdentity(objects);
+  const last = byRole(objects);
   const chartOf = (file: string): string => file.slice(0, file.lastIndexOf("/templates/"));
   return objects.flatMap((object) => {
-    const { origin, digest } = last.get(identityOf(object)) ?? object;
+    const { origin, digest } = last.get(roleOf(object)) ?? object;
     // Ignore two subcharts that share an object, such as one subchart under two aliases.
     const isSameChart = chartOf(origin.file) === chartOf(object.origin.file);
     if (digest === object.digest || origin.file === object.origin.file || !isSameChart || isFromCrds(object)) return [];
@@ -96,13 +94,13 @@ export function describeShadowed(objects: readonly ManifestObject[]): readonly s
   });
 }
 
-function byIdentity(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
-  return new Map(objects.map((object) => [identityOf(object), object]));
+function byRole(objects: readonly ManifestObject[]): ReadonlyMap<string, ManifestObject> {
+  return new Map(objects.map((object) => [roleOf(object), object]));
 }
 
-function identityOf(object: ManifestObject): string {
-  const { apiVersion, kind, name, hooks } = object;
-  return [parseApiVersion(apiVersion).group, kind, namespaceOf(object), name, hooks].join(" ");
+/** A hook may have the identity of a regular object, or of a hook of other events. */
+function roleOf(object: ManifestObject): string {
+  return `${identityOf(object)} ${object.hooks ?? ""}`;
 }
 
 function changedFields(before: ManifestObject | undefined, after: ManifestObject | undefined): readonly string[] {

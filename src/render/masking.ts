@@ -1,4 +1,4 @@
-import { inPackage, loadText, type ManifestObject } from "../manifest/index.ts";
+import { identityOf, inPackage, loadText, type ManifestObject } from "../manifest/index.ts";
 import {
   fieldOf,
   formsOf,
@@ -109,8 +109,8 @@ function pairsOf(
 ): ReadonlyMap<ManifestObject, ManifestObject> {
   const pairs = new Map<ManifestObject, ManifestObject>();
   const left = new Set(twins);
-  const byName = ({ kind, namespace, name, hooks }: ManifestObject): string => [kind, namespace, name, hooks].join(" ");
-  const byFile = ({ kind, origin }: ManifestObject): string => `${kind} ${origin.file}`;
+  const byName = (object: ManifestObject): string => `${identityOf(object)} ${object.hooks ?? ""}`;
+  const byFile = ({ apiVersion, kind, origin }: ManifestObject): string => `${apiVersion} ${kind} ${origin.file}`;
   for (const keyOf of [byName, byFile]) {
     const groups = new Map<string, ManifestObject[]>();
     for (const twin of left) groups.set(keyOf(twin), [...(groups.get(keyOf(twin)) ?? []), twin]);

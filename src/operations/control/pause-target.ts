@@ -1,10 +1,10 @@
-import type { PauseTarget, State } from "../../controllers/addon/index.ts";
+import type { PauseTarget } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
-import { type HistoryPorts, readSetIfReadable } from "../history/history-ports.ts";
-import { servedKind } from "../served-kind.ts";
+import { declaredIn, type HistoryPorts, readSetIfReadable } from "../history/history-ports.ts";
+import { namedObject } from "../served-kind.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";
 import { addonsIn } from "../status/addon-status.ts";
 import { findStatus } from "../status/stored-status.ts";
@@ -23,15 +23,12 @@ export async function pauseTarget(ports: HistoryPorts, what: string): Promise<Pa
     const message = `"${what}": expected an add-on, an object as KIND/NAMESPACE/NAME or KIND/NAME, or a file of the directory (.yaml, .yml, .json)`;
     throw new KeelsonError("InvalidFlag", message, { object: "TARGET" });
   }
-  const { client, signal } = ports;
-  const resource = await servedKind(client, pattern, signal);
-  if (resource === undefined) {
+  const found = await namedObject(pattern, { ...ports, declared: () => declaredIn(ports) });
+  if (found === undefined) {
     const message = `${what}: the API server serves no kind ${pattern.kind}`;
     throw new KeelsonError("NoMatch", message, { disposition: "user" });
   }
-  const { group, kind, namespaced } = resource;
-  const namespace = namespaced ? pattern.namespace || client.defaultNamespace : "";
-  const ref = { group, kind, namespace, name: pattern.name };
+  const { resource, ref } = found;
   if (await isThere(ports, resource, ref)) return { kind: "object", ref };
   const message = `${describeRef(ref)}: not found in the cluster or the latest revision: check the name and -n; nothing was paused`;
   throw new KeelsonError("NotFound", message, { disposition: "user" });
@@ -91,11 +88,6 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
   }
   return (await declaredIn(ports)).has(refKey(ref));
-}
-
-/** The manifests that Keelson reconciles, by key. Empty if the state cannot be read: a pause needs no access to it. */
-async function declaredIn(ports: HistoryPorts): Promise<State["inventory"]> {
-  return (await readSetIfReadable(ports))?.state.inventory ?? new Map();
 }
 
 /** An add-on that is a single file is paused by its file name, which daemons of earlier releases understand too. */

@@ -6,6 +6,7 @@ import {
   Revisions,
   readOwn,
   readSet,
+  type State,
   type StoredSet,
   withAutomaticPins,
 } from "../../controllers/addon/index.ts";
@@ -75,4 +76,9 @@ export function ifUnreadable(error: unknown): undefined {
 /** Milliseconds since the epoch as RFC 3339. */
 export function isoOf(time: number): string {
   return new Date(time).toISOString();
+}
+
+/** The objects that Keelson reconciles, by key. Empty if the state cannot be read: a pause needs no access to it. */
+export async function declaredIn(ports: HistoryPorts): Promise<State["inventory"]> {
+  return (await readSetIfReadable(ports))?.state.inventory ?? new Map();
 }

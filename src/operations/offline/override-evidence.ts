@@ -10,7 +10,6 @@ import {
 import { identityFor } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern, type RevisionObject } from "../../history/index.ts";
-import type { ApiResource } from "../../kube/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,
@@ -22,8 +21,8 @@ import {
   PACKAGE_LABEL,
   refKey,
 } from "../../object/index.ts";
-import { controlOf, type HistoryPorts, readHistorySet } from "../history/history-ports.ts";
-import { servedKind } from "../served-kind.ts";
+import { controlOf, declaredIn, type HistoryPorts, readHistorySet } from "../history/history-ports.ts";
+import { type NamedObject, namedObject } from "../served-kind.ts";
 import { findStatus } from "../status/stored-status.ts";
 
 /** How long to wait for an updated status. The daemon writes the status up to 5 seconds after it reverts drift. */
@@ -72,20 +71,16 @@ export async function readEvidence(ports: HistoryPorts, text: string): Promise<E
   return { ref, live, manager, declared, reverted, isPaused: (until ?? 0) > systemClock.now() };
 }
 
-async function resolve(
-  { client, signal }: HistoryPorts,
-  text: string,
-): Promise<{ readonly ref: ObjectRef; readonly resource: ApiResource }> {
+async function resolve(ports: HistoryPorts, text: string): Promise<NamedObject> {
   const pattern = parseObjectPattern(text);
   if (pattern?.kind === undefined)
     throw new KeelsonError("InvalidFlag", `"${text}": expected KIND/NAME or KIND/NAMESPACE/NAME`, { object: "OBJECT" });
-  const resource = await servedKind(client, pattern, signal);
-  if (resource === undefined)
+  const found = await namedObject(pattern, { ...ports, declared: () => declaredIn(ports) });
+  if (found === undefined)
     throw new KeelsonError("NoMatch", `${text}: the API server serves no kind ${pattern.kind}`, {
       disposition: "user",
     });
-  const namespace = resource.namespaced ? pattern.namespace || client.defaultNamespace : "";
-  return { resource, ref: { group: resource.group, kind: resource.kind, namespace, name: pattern.name } };
+  return found;
 }
 
 /**

@@ -19,7 +19,7 @@ import {
 import { isMereCheck, maskGenerated, omittedReport } from "../apply/pass-report.ts";
 import { diffOfStep } from "../apply/plan-diff.ts";
 import type { ExplainReport, FieldChange, OwnerReport } from "../reports.ts";
-import { asServed, servedKind } from "../served-kind.ts";
+import { asServed, namedObject } from "../served-kind.ts";
 
 /** Explains one object: its manifest, the planned action, and its field managers. Writes nothing. */
 export async function explain(settings: Settings, object: string, io: OperationIo): Promise<ExplainReport> {
@@ -115,11 +115,9 @@ async function find(opened: OpenLoop, text: string, { client, signal }: Asking):
 
 async function named(pattern: ObjectPattern, text: string, { client, signal }: Asking): Promise<ObjectRef> {
   if (pattern.kind === undefined) throw unreadable(text, "give the kind of an object that is not in the directory");
-  const resource = await servedKind(client, pattern, signal);
-  if (resource === undefined) throw unreadable(text, `the API server serves no kind ${pattern.kind}`);
-  const { group, kind, namespaced } = resource;
-  const namespace = namespaced ? (pattern.namespace ?? client.defaultNamespace) : "";
-  return { group, kind, namespace, name: pattern.name };
+  const found = await namedObject(pattern, { client, signal, declared: async () => new Set() });
+  if (found === undefined) throw unreadable(text, `the API server serves no kind ${pattern.kind}`);
+  return found.ref;
 }
 
 function unreadable(text: string, why: string): KeelsonError {

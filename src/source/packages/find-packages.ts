@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { isKeelsonError } from "../../errors/index.ts";
 import type { ManifestSnapshot, Origin, Problem, SourceFile } from "../../manifest/index.ts";
 import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import type { Digest } from "../../object/index.ts";
@@ -241,8 +242,8 @@ function packageOfTree(
     lastDigests.set(entry, { descriptor, tree, digests });
     return { kind: "valid", name, folder, ...digests, descriptor, files: [], tree };
   } catch (error) {
-    if (!(error instanceof FileError)) throw error;
-    return unsettled;
+    if (!isKeelsonError(error)) throw error;
+    return error instanceof FileError ? unsettled : invalid(folder, name, [packageProblem(folder, error)]);
   }
 }
 

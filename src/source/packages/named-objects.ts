@@ -1,9 +1,10 @@
 // Searches a chart's templates or a kustomization's resources for an object, without rendering them.
-import { type ManifestObject, namespaceOf, protectionsOf, type SourceFile } from "../../manifest/index.ts";
-import { hasProtection, MODE_LABEL } from "../../object/index.ts";
-import { FileError } from "../directory/file-system.ts";
-import { isTree, type PackageFiles } from "../directory/package-tree.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import { identityOf, type ManifestObject, protectionsOf, type SourceFile } from "../../manifest/index.ts";
+import { groupVersionKindOf, hasProtection, MODE_LABEL, parseApiVersion } from "../../object/index.ts";
+import { isTree, type PackageFile, type PackageFiles } from "../directory/package-tree.ts";
 
+const API_VERSION = /^apiVersion:[ \t]*["']?([\w./-]+)["']?[ \t]*$/m;
 const KIND = /^kind:[ \t]*["']?(\w+)/m;
 /** The value of `metadata`: the rest of its line, and the following lines that are indented, comments or template actions. */
 const METADATA = /^metadata:.*(?:\n(?:[ \t#{].*)?$)*/m;
@@ -12,17 +13,22 @@ const NAME = /(?:^|[{,])[ \t]*name:[ \t]*["']?([\w.:-]+)["']?[ \t]*(?:$|[,}#])/g
 const ENTRY = /(?<![\w.-])([\w.-]+\/[\w.-]+)["']?:[ \t]*["']?(\w+(?:=\w+(?:, ?\w+=\w+)*)?)["']?[ \t]*(?=$|[,{}])/gm;
 const COMMENT = /(?:^|[ \t])#.*/gm;
 
-/** Maps each document of a file to the keys that protect it. A document is `KIND NAME`, or only `KIND` if a template builds its name. */
-type Documents = ReadonlyMap<string, readonly string[]>;
+/** What a YAML document says literally. A field is undefined if a template builds it. */
+interface Literal {
+  readonly group: string | undefined;
+  readonly kind: string;
+  readonly name: string | undefined;
+  /** The keys of the labels and annotations that protect the object. */
+  readonly protections: readonly string[];
+}
 
-/** The objects whose `kind` and `metadata.name` are literal in a YAML file of the package, each as `KIND NAME`. */
+/**
+ * The objects whose `kind` and `metadata.name` are literal in a YAML file of the package, each as `KIND NAME`. That stands for
+ * any API group and namespace, because it only keeps objects from being deleted.
+ */
 export function namedObjects(tree: PackageFiles): readonly string[] {
-  const names: string[] = [];
-  search(tree, (documents) => {
-    for (const each of documents.keys()) if (each.includes(" ")) names.push(each);
-    return false;
-  });
-  return names;
+  const documents = [...tree].flatMap(([path, file]) => literalsOf(file, path));
+  return documents.flatMap(({ kind, name }) => (name === undefined ? [] : `${kind} ${name}`));
 }
 
 /** Like {@link namedObjects}, for one file of a snapshot. Its invalid documents count too. */
@@ -41,40 +47,41 @@ export function protectsObject(
   object: ManifestObject,
   rendered: readonly ManifestObject[],
 ): boolean {
-  const { kind, name, origin } = object;
-  const addsKey = (keys: readonly string[] | undefined, isOfDocument: (each: ManifestObject) => boolean): boolean =>
-    (keys ?? []).some(
-      (key) => !rendered.some((each) => each.kind === kind && isOfDocument(each) && protectionsOf(each).includes(key)),
-    );
-  const protects = (documents: Documents, path: string): boolean =>
-    addsKey(
-      documents.get(`${kind} ${name}`),
-      (each) => each.name === name && namespaceOf(each) === namespaceOf(object),
-    ) ||
-    (origin.file.endsWith(`/${path}`) && addsKey(documents.get(kind), (each) => each.origin.file === origin.file));
-  return search(tree, protects) ?? false;
+  const [own, { group, kind }, { file }] = [identityOf(object), groupVersionKindOf(object), object.origin];
+  const isSame = (other: ManifestObject): boolean => identityOf(other) === own;
+  const isOfSameFile = (other: ManifestObject): boolean =>
+    other.origin.file === file && identityOf({ ...object, apiVersion: other.apiVersion, kind: other.kind }) === own;
+  const protects = (literal: Literal, path: string): boolean => {
+    const mayBeObject = literal.name === undefined ? file.endsWith(`/${path}`) : literal.name === object.name;
+    if (!mayBeObject || literal.kind !== kind || (literal.group ?? group) !== group) return false;
+    const known = rendered.filter(literal.name === undefined ? isOfSameFile : isSame).flatMap(protectionsOf);
+    return literal.protections.some((key) => !known.includes(key));
+  };
+  return [...tree].some(([path, each]) => literalsOf(each, path).some((literal) => protects(literal, path)));
 }
 
-/** Whether any YAML file matches. Undefined if a file has changed since the snapshot, and cannot be checked. */
-function search(tree: PackageFiles, matches: (documents: Documents, path: string) => boolean): boolean | undefined {
+/** A file that cannot be read or decrypted names nothing. If the render needs it, the package has an error. */
+function literalsOf(file: PackageFile, path: string): readonly Literal[] {
   try {
-    return [...tree].some(([path, file]) => /\.ya?ml$/.test(path) && matches(file.derive(documentsIn), path));
+    return /\.ya?ml$/.test(path) ? file.derive(literalsIn) : [];
   } catch (error) {
-    if (!(error instanceof FileError)) throw error;
-    return undefined;
+    if (!isKeelsonError(error)) throw error;
+    return [];
   }
 }
 
-function documentsIn(bytes: Uint8Array): Documents {
-  const documents = new Map<string, readonly string[]>();
-  for (const text of new TextDecoder().decode(bytes).replaceAll("\r", "").split(/^---/m)) {
-    const [kind, metadata = ""] = [KIND.exec(text)?.[1], METADATA.exec(text)?.[0]];
-    if (kind === undefined) continue;
-    const names = [...metadata.matchAll(NAME)].map(([, name]) => `${kind} ${name}`);
-    for (const each of names.length === 0 ? [kind] : names)
-      documents.set(each, [...(documents.get(each) ?? []), ...unconditionalProtections(metadata)]);
-  }
-  return documents;
+function literalsIn(bytes: Uint8Array): readonly Literal[] {
+  const texts = new TextDecoder().decode(bytes).replaceAll("\r", "").split(/^---/m);
+  return texts.flatMap((text) => {
+    const kind = KIND.exec(text)?.[1];
+    if (kind === undefined) return [];
+    const metadata = METADATA.exec(text)?.[0] ?? "";
+    const apiVersion = API_VERSION.exec(text)?.[1];
+    const group = apiVersion === undefined ? undefined : parseApiVersion(apiVersion).group;
+    const names = [...metadata.matchAll(NAME)].map(([, name]) => name);
+    const protections = unconditionalProtections(metadata);
+    return (names.length === 0 ? [undefined] : names).map((name) => ({ group, kind, name, protections }));
+  });
 }
 
 /** The keys of the protections in `metadata` that are outside any conditional template block. */

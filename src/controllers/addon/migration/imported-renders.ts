@@ -1,6 +1,6 @@
 // Turns a package's record into renders with their hook progress, and finds the render of each revision. Pure.
 import { type HookRef, type HookRun, type RevisionSummary, renderId } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { byIdentity, type ManifestObject } from "../../../manifest/index.ts";
 import type { Attempt, HookCounts, HookPhase, Render } from "../decide/index.ts";
 import type { Bodies } from "../store/bodies.ts";
 import { renderedOf } from "../store/rendered.ts";
@@ -118,7 +118,7 @@ export class ImportedRenders {
         ...{ apiVersion, kind, namespace, name },
       })),
     );
-    const all = new Map([...hookObjects, ...declared].map((ref) => [`${ref.kind} ${ref.namespace} ${ref.name}`, ref]));
+    const all = byIdentity([...hookObjects, ...declared]);
     return all.size === 0 ? undefined : [...all.values()];
   }
 }

@@ -1,7 +1,6 @@
 import { KeelsonError } from "../../../errors/index.ts";
-import { describeHooksOutsideSync, isHookOutsideSync } from "../../../manifest/index.ts";
+import { byIdentity, describeHooksOutsideSync, identityOf, isHookOutsideSync } from "../../../manifest/index.ts";
 import type { Change } from "./change.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 import type { Outcome } from "./take-over-candidate.ts";
 

@@ -1,6 +1,8 @@
 // Decides what a package's changed files mean for what has run before: an installation, an upgrade, or a take-over.
+
 import { KeelsonError } from "../../../errors/index.ts";
 import { type Render, renderId } from "../../../history/index.ts";
+import { missingFrom } from "../../../manifest/index.ts";
 import { holdsData, parseRefKey } from "../../../object/index.ts";
 import { differences } from "../../../render/index.ts";
 import { renderManifests } from "../../../source/index.ts";
@@ -19,7 +21,6 @@ import { isWithClaimTemplates } from "../store/rendered.ts";
 import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
 import { inheriting, liveSources, storedSources, withKeptValues } from "./kept-values.ts";
-import { missingFrom } from "./object-identity.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
 import { isOtherRelease } from "./release-change.ts";

@@ -2,7 +2,7 @@
 import { findNeeds, type ObjectStatus, setObjects } from "../../../engine/index.ts";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { HookRef, Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type Identity, identityOf, type ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData, isLongRunning, type ObjectRef, refKey } from "../../../object/index.ts";
 import {
   type Addon,
@@ -17,7 +17,7 @@ import {
 } from "../decide/index.ts";
 import { isWithClaimTemplates } from "../store/rendered.ts";
 import { leaveHooks } from "./hook-objects.ts";
-import { hookKey, hookRefs, isProtectedInChart, withHookObjects } from "./hooks.ts";
+import { hookRefs, isProtectedInChart, withHookObjects } from "./hooks.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { editAddon, managerOf, type Step, type StepContext } from "./step.ts";
 import { cachedRender, lastRender, loadRender, recentRenders } from "./stored-render.ts";
@@ -98,7 +98,7 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
     render?.objects.some(isWithClaimTemplates) === true ||
     remaining.some(({ terminating, ref }) => terminating === undefined && NEEDS_SETTINGS.includes(ref.kind));
   const shared = hooksOfOthers(context);
-  const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(hookKey(ref)));
+  const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(identityOf(ref)));
   const required = isUnmanaged ? refs : await requiredOf(refs, context);
   const keepsRunning = runsOn(ports, { name, addon });
   let isMoved: Promise<boolean> | undefined;
@@ -116,12 +116,12 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
 }
 
 /** The keys of the hooks of all other packages that are in the source. */
-function hooksOfOthers({ name, ports: { view } }: StepContext): ReadonlySet<string> {
+function hooksOfOthers({ name, ports: { view } }: StepContext): ReadonlySet<Identity> {
   const others = [...view.state.addons].filter(([other, { source }]) => other !== name && source !== undefined);
   const renders = others.map(([, addon]) =>
     cachedRender(renderOf(addon, addon.next) ?? lastRender(addon), view.bodies),
   );
-  return new Set(renders.flatMap((render) => hookRefs(render)).map(hookKey));
+  return new Set(renders.flatMap((render) => hookRefs(render)).map(identityOf));
 }
 
 /** The hook objects that an add-on declares, or that a workload needs which is desired or whose prune is held. */

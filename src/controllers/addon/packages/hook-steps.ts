@@ -3,7 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { ObjectRow } from "../../../engine/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { identityOf, type ManifestObject } from "../../../manifest/index.ts";
 import { refKey, SecretMask } from "../../../object/index.ts";
 import { isFromCrds } from "../../../source/index.ts";
 import {
@@ -25,7 +25,6 @@ import {
   afterFailure,
   attemptFor,
   describeHook,
-  hookKey,
   hookRefs,
   hooksOf,
   isDeleteHook,
@@ -145,9 +144,9 @@ async function start(context: StepContext, hook: Hook): Promise<void> {
     await endSequence(await sequenceOf(context, before), before);
   const recent = await Promise.all(recentRenders(addon).map((each) => loadRender(each, view.bodies, context.signal)));
   // Forget a protected hook that the chart has dropped, so that an uninstall does not delete its object.
-  const own = new Set(hookRefs(render).map(hookKey));
+  const own = new Set(hookRefs(render).map(identityOf));
   const known = addon.hookObjects?.filter(
-    (ref) => own.has(hookKey(ref)) || !recent.some((each) => isProtectedInChart(ref, each)),
+    (ref) => own.has(identityOf(ref)) || !recent.some((each) => isProtectedInChart(ref, each)),
   );
   const created = isTakeOver(addon, hook) ? render.hooks : hooksOf(render, eventOf(hook.phase, stored.isUpgrade));
   const attempt = attemptFor(hook, before, { id: randomUUID(), now: clock.now() });

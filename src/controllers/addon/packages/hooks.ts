@@ -1,8 +1,8 @@
 // The hooks of a render, and where an add-on is among them. An installation or upgrade applies `crds/`, runs the `pre-*`
 // hooks, applies the objects, and runs the `post-*` hooks. Does no I/O.
 import type { HookEvent, HookRef, HookRun, Render } from "../../../history/index.ts";
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
-import { compareText, hasProtection, type ObjectRef } from "../../../object/index.ts";
+import { byIdentity, identityOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { compareText, groupVersionKindOf, hasProtection, type ObjectRef, refKey } from "../../../object/index.ts";
 import type { Addon, Attempt, Hook, HookJob, Render as Stored } from "../decide/index.ts";
 import { eventOf } from "../store/rendered.ts";
 
@@ -107,23 +107,22 @@ export function jobOf(attempt: Attempt, now: number, retry: number | undefined):
 
 /** The hook objects that are known, and some more. */
 export function withHookObjects(known: readonly HookRef[] | undefined, more: readonly HookRef[]): readonly HookRef[] {
-  return [...new Map([...(known ?? []), ...more].map((each) => [hookKey(each), each])).values()].slice(
-    -MAX_HOOK_OBJECTS,
-  );
+  return [...byIdentity([...(known ?? []), ...more]).values()].slice(-MAX_HOOK_OBJECTS);
 }
 
 /** Whether a render protects the hook. The object lacks that protection if the hook has not run since. */
 export function isProtectedInChart(ref: HookRef, render: Hooks | undefined): boolean {
   const hooks = render?.hooks.filter((hook) => hook.name === ref.name && hasProtection(treeOf(hook).metadata));
-  return hookRefs(render, hooks).some((each) => hookKey(each) === hookKey(ref));
+  return hookRefs(render, hooks).some((each) => identityOf(each) === identityOf(ref));
 }
 
 /** Whether an object is one of a render's upgrade hooks. */
-export function isUpgradeHook(render: Hooks | undefined, { kind, namespace, name }: ObjectRef): boolean {
+export function isUpgradeHook(render: Hooks | undefined, ref: ObjectRef): boolean {
   const hooks = render?.hooks.filter(({ hooks: events }) => events?.some((event) => event.endsWith("-upgrade")));
-  return hookRefs(render, hooks).some(
-    (hook) => hook.kind === kind && hook.name === name && [hook.namespace, ""].includes(namespace),
-  );
+  // A hook's reference has a namespace even if its kind is cluster-scoped.
+  const keyOf = (hook: HookRef): string =>
+    refKey({ ...hook, ...groupVersionKindOf(hook), namespace: ref.namespace && hook.namespace });
+  return hookRefs(render, hooks).some((hook) => keyOf(hook) === refKey(ref));
 }
 
 /** References to hooks of a render; by default to all of them. */
@@ -137,9 +136,4 @@ export function hookRefs(
     namespace,
     name,
   }));
-}
-
-/** The key that identifies a hook's object. */
-export function hookKey({ kind, namespace, name }: HookRef): string {
-  return `${kind} ${namespace} ${name}`;
 }

@@ -1,17 +1,16 @@
 // Gives a new render of a chart the generated values that are in use already.
 import type { Render } from "../../../history/index.ts";
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { byIdentity, type Identity, identityOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import { digestOf, fieldOf, isJsonObject, type KubeObject, parseJson } from "../../../object/index.ts";
 import { firstExpiry } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
 import { withLiveGenerated, withTree } from "./take-over-live-values.ts";
 import { locate, locateHook, mapInParallel } from "./take-over-managers.ts";
 
 type Replacement = readonly [fresh: string, kept: string];
 
 /** Generated values to copy: for an object or hook, by identity, the content that has them. */
-export type Sources = ReadonlyMap<string, KubeObject>;
+export type Sources = ReadonlyMap<Identity, KubeObject>;
 
 /** A shorter value may occur in another object by chance. */
 const MIN_LENGTH = 8;

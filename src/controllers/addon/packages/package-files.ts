@@ -1,5 +1,11 @@
 // The packages in this node's files, with their values from the cluster, and what they offer to the life cycle.
-import { type ManifestObject, type ManifestSnapshot, protectionsOf } from "../../../manifest/index.ts";
+import {
+  byIdentity,
+  identityOf,
+  type ManifestObject,
+  type ManifestSnapshot,
+  protectionsOf,
+} from "../../../manifest/index.ts";
 import { type Digest, digestOf, PRUNE_ANNOTATION } from "../../../object/index.ts";
 import {
   type FoundPackage,
@@ -12,7 +18,6 @@ import { type Addon, renderOf, type Settings, type Source } from "../decide/inde
 import { ChangingPackages } from "./changing-packages.ts";
 import { ClusterValues } from "./cluster-values.ts";
 import { type IdentifiedPackage, withStoredInput } from "./inputs.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { activeRender, cachedRender, lastRender } from "./stored-render.ts";
 

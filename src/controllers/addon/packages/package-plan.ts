@@ -1,6 +1,6 @@
 // What a plan shows about a chart besides its objects. Does no I/O.
 import type { Render } from "../../../history/index.ts";
-import { type ManifestObject, treeOf } from "../../../manifest/index.ts";
+import { identityOf, type ManifestObject, missingFrom, treeOf } from "../../../manifest/index.ts";
 import { type Digest, digestOf, formatPath } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../../source/index.ts";
@@ -16,7 +16,6 @@ import {
 import { eventOf } from "../store/rendered.ts";
 import { hookNames, hooksOf, jobOf } from "./hooks.ts";
 import type { IdentifiedPackage } from "./inputs.ts";
-import { identityOf, missingFrom } from "./object-identity.ts";
 import type { ResolvedPackage } from "./package-files.ts";
 import type { PackagesPorts } from "./ports.ts";
 import type { Preview } from "./render-steps.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
 import type { Render } from "../../../history/index.ts";
-import { loadText, type ManifestObject } from "../../../manifest/index.ts";
+import { identityOf, loadText, type ManifestObject } from "../../../manifest/index.ts";
 import { type Addon, NO_VERSION } from "../decide/index.ts";
-import { identityOf, renderedOf } from "../store/rendered.ts";
+import { renderedOf } from "../store/rendered.ts";
 import { passwordsOf } from "./passwords.ts";
 
 const secret = (name: string) => ({ apiVersion: "v1", kind: "Secret", metadata: { name }, stringData: { name } });

@@ -1,7 +1,7 @@
 import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { type Identity, identityOf, type ManifestObject } from "../../../manifest/index.ts";
 import { digestOf, haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
@@ -17,7 +17,6 @@ import { inputPartsOf, type ValidPackage } from "../../../source/index.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import { blankGeneratorFiles } from "./emptied-files.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
-import { identityOf } from "./object-identity.ts";
 import type { Renders } from "./take-over-candidate.ts";
 import { usesHelm } from "./uses-helm.ts";
 
@@ -220,7 +219,7 @@ export class ProgramRenders {
 }
 
 /** The identities of the objects that have other content in another render. */
-function differing(objects: readonly ManifestObject[], twin: Output): readonly string[] {
+function differing(objects: readonly ManifestObject[], twin: Output): readonly Identity[] {
   const others = [...twin.objects, ...twin.hooks];
   const bodies = new Set(others.map(({ body }) => body));
   // The bodies also differ if only one of the two renders has masks.

@@ -1,13 +1,13 @@
 // A package's Namespace gets a new uid both if it is lost and if it is restored from a backup. Only its objects tell which.
 import { ifForbidden } from "../../../errors/index.ts";
 import type { HookRef, Render } from "../../../history/index.ts";
-import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
+import { type Identity, identityOf, type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
 import { fieldOf, groupVersionKindOf, HOOK_MANAGER, type KubeObject, refKey } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { type Addon, activeOf, isFrozen, type Named, owesHooks } from "../decide/index.ts";
 import { isWithClaimTemplates } from "../store/rendered.ts";
 import { policiesOf, unlessGone } from "./hook-objects.ts";
-import { hookKey, hookRefs, hooksOf, withHookObjects } from "./hooks.ts";
+import { hookRefs, hooksOf, withHookObjects } from "./hooks.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
 import { activeRender, cachedRender } from "./stored-render.ts";
@@ -120,13 +120,13 @@ async function checkHooks(
   hookObjects: readonly HookRef[] | undefined,
   term: Term,
 ): Promise<readonly Finding[]> {
-  const keysOf = (matches: (hook: ManifestObject) => boolean): readonly string[] =>
-    hookRefs(active, active.hooks.filter(matches)).map(hookKey);
+  const keysOf = (matches: (hook: ManifestObject) => boolean): readonly Identity[] =>
+    hookRefs(active, active.hooks.filter(matches)).map(identityOf);
   const temporary = keysOf(
     (hook) =>
       policiesOf(hook).includes("hook-succeeded") || hook.hooks?.some((event) => event.endsWith("-upgrade")) === true,
   );
-  const created = hookObjects?.map(hookKey);
+  const created = hookObjects?.map(identityOf);
   const expected = keysOf(({ hooks }) => hooks?.some((event) => event.endsWith("-install")) === true).filter(
     (key) => !temporary.includes(key) && created?.includes(key) !== false,
   );
@@ -134,7 +134,7 @@ async function checkHooks(
     ({ kind, namespace }) => DATA_KINDS.includes(kind) && namespace === active.namespace,
   );
   const findings = await mapInParallel(refs, async (ref) => ({ ref, isRestored: cameBack(await read(ref, term)) }));
-  return findings.filter(({ ref, isRestored }) => isRestored || expected.includes(hookKey(ref)));
+  return findings.filter(({ ref, isRestored }) => isRestored || expected.includes(identityOf(ref)));
 }
 
 /** A StatefulSet also counts as restored if one of its first Pod's claims is. */

@@ -1,6 +1,8 @@
 // Makes the renders that the life cycle asks for, and stores them.
+
 import { isAborted, KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
+import { identityOf } from "../../../manifest/index.ts";
 import { equalJson, haveSameItems } from "../../../object/index.ts";
 import {
   type Named,
@@ -11,7 +13,7 @@ import {
   withRenders,
 } from "../decide/index.ts";
 import { keysFor } from "../store/manifest-keys.ts";
-import { apisDigest, identityOf, renderedOf } from "../store/rendered.ts";
+import { apisDigest, renderedOf } from "../store/rendered.ts";
 import { rejectArgoHooks } from "./argo-hooks.ts";
 import { type CapabilityReader, isOutdated } from "./capabilities.ts";
 import { type Change, checkAddedObjects, listedRender, renderChange } from "./change.ts";

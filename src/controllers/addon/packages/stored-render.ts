@@ -1,6 +1,6 @@
 // Opens the renders of the state, and gives their objects the package's current mode and folder.
 import type { Render } from "../../../history/index.ts";
-import { inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
+import { type Identity, identityOf, inPackage, type ManifestObject, type PackageRef } from "../../../manifest/index.ts";
 import { digestOf, type KubeObject, parseJson } from "../../../object/index.ts";
 import type { SetView } from "../cycle/view.ts";
 import {
@@ -15,7 +15,6 @@ import {
 } from "../decide/index.ts";
 import type { Bodies } from "../store/bodies.ts";
 import { bodyKeyOf } from "../store/members.ts";
-import { identityOf } from "../store/rendered.ts";
 
 const opened = new WeakMap<Stored, Render>();
 
@@ -27,7 +26,7 @@ export function openRender(stored: Stored | undefined, bodies: Pick<Bodies, "get
     all.flatMap((each) => bodies.get(each) ?? []).map((each) => inNamespace(each, stored.details?.namespace)),
   );
   if (objects?.length !== members.length || hooks?.length !== (stored.hookManifests?.length ?? 0)) return undefined;
-  const [generated, inherited] = [new Set<string>(), new Map<string, string>()];
+  const [generated, inherited] = [new Set<Identity>(), new Map<Identity, string>()];
   for (const [at, object] of objects.entries()) {
     const { isGenerated, inheritedFrom } = members[at] ?? {};
     if (isGenerated === true) generated.add(identityOf(object));

@@ -2,11 +2,10 @@
 
 import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
-import { type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
+import { byIdentity, identityOf, type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
 import {
   type FieldSet,
   fieldDiff,
-  groupVersionKindOf,
   KEELSON_PREFIX,
   type KubeObject,
   LAST_APPLIED_ANNOTATION,
@@ -22,7 +21,6 @@ import {
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { APPLYSET_PART_OF_LABEL, addonIdentity, namesOf } from "../config-maps/identity.ts";
-import { identityOf } from "./object-identity.ts";
 import {
   asFormer,
   FORMER_MANAGER,
@@ -83,12 +81,10 @@ export function dryRun(
   writers: readonly string[],
   context: DryRunContext,
 ): Promise<readonly DryRun[]> {
-  // Kinds of two API groups may have one name, as Talos's ServiceAccount and that of Kubernetes do.
-  const keyOf = (object: ManifestObject): string => `${groupVersionKindOf(object).group} ${identityOf(object)}`;
-  const applied = new Map(context.overridden(objects).map((each) => [keyOf(each), each]));
+  const applied = byIdentity(context.overridden(objects));
   const mask = secretMaskOf([...objects, ...applied.values()]);
   return mapInParallel(objects, async (object) => {
-    const options = { manifest: applied.get(keyOf(object)), writers, mask };
+    const options = { manifest: applied.get(identityOf(object)), writers, mask };
     const first = await dryRunOf(await locate(object, context), options, context);
     if (first.changes.length === 0 || first.live === undefined) return first;
     // Repeat the dry run if the object has changed: a controller may have written it between the read and the dry run.

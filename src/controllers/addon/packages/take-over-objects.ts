@@ -3,12 +3,11 @@
 
 import { isAborted } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { byIdentity, identityOf, type ManifestObject } from "../../../manifest/index.ts";
 import { groupVersionKindOf, holdsData, isPruneDisabled, MODE_LABEL, PACKAGE_LABEL } from "../../../object/index.ts";
 import { differences } from "../../../render/index.ts";
 import { type ValidPackage, withSubcharts } from "../../../source/index.ts";
 import { hooksOf } from "./hooks.ts";
-import { byIdentity, identityOf } from "./object-identity.ts";
 import type { Candidate, Installation, TakeOverContext } from "./take-over-candidate.ts";
 import { dryRun, withSucceededJobs } from "./take-over-dry-run.ts";
 import { withLiveGenerated } from "./take-over-live-values.ts";

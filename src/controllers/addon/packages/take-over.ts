@@ -3,7 +3,7 @@
 
 import { KeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
-import type { ManifestObject } from "../../../manifest/index.ts";
+import { identityOf, type ManifestObject, missingFrom } from "../../../manifest/index.ts";
 import { digestOf, type KubeObject, parseJson, withoutManagerMarks } from "../../../object/index.ts";
 import { firstExpiry, withMasksOf } from "../../../render/index.ts";
 import { chartValues, isFromCrds, releaseNameOf, releaseOf, type ValidPackage } from "../../../source/index.ts";
@@ -16,7 +16,6 @@ import {
   readRelease,
 } from "./helm-release.ts";
 import { inputDifferences } from "./helm-release-inputs.ts";
-import { identityOf, missingFrom } from "./object-identity.ts";
 import { type OtherManager, otherManagersOf } from "./other-managers.ts";
 import type { Candidate, Installation, Outcome, TakeOverContext } from "./take-over-candidate.ts";
 import { type DryRun, dryRun, listed, withSucceededJobs } from "./take-over-dry-run.ts";

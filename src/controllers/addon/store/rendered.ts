@@ -1,6 +1,6 @@
 // Turns the output of a render into the form that the state stores. Pure.
 import { type Capabilities, type HookEvent, type Render, renderId } from "../../../history/index.ts";
-import { type ManifestObject, namespaceOf, treeOf } from "../../../manifest/index.ts";
+import { identityOf, type ManifestObject, treeOf } from "../../../manifest/index.ts";
 import {
   AFTER_ANNOTATION,
   type Digest,
@@ -60,11 +60,6 @@ export function eventOf(phase: HookPhase, isUpgrade: boolean): HookEvent {
 /** See `Render.apis`. */
 export function apisDigest({ version, apis, unavailable }: Capabilities): Digest {
   return digestOf([version, apis, unavailable]);
-}
-
-/** The key that identifies an object within its package. */
-export function identityOf(object: ManifestObject): string {
-  return `${object.kind} ${namespaceOf(object)} ${object.name}`;
 }
 
 /** Whether an object is a StatefulSet with `volumeClaimTemplates`. */
