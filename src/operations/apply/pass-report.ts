@@ -182,16 +182,24 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
     return { kind: "step", report: { ...bare, reason, diff: maskGenerated(step, diff), ...more } };
   } catch (error) {
     if (isAborted(error)) throw error;
-    if (error instanceof HeldChange && "desired" in step)
-      return { kind: "refused", problem: { ...step.desired.origin, message: error.message + outlookFor(step, plan) } };
-    if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
-      const place = placeOfError(input.root, failureOrigin(step.desired.manifest, error), error);
-      const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;
-      return { kind: "refused", problem: { ...place, message } };
-    }
-    const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
-    return { kind: "step", report: { ...bare, reason } };
+    return judgeFailure(step, error, input);
   }
+}
+
+function judgeFailure(step: Step, error: unknown, input: PlanReportInput): Judged {
+  const bare = bareStep(step);
+  if (error instanceof HeldChange && "desired" in step)
+    return {
+      kind: "refused",
+      problem: { ...step.desired.origin, message: error.message + outlookFor(step, input.plan) },
+    };
+  if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
+    const place = placeOfError(input.root, failureOrigin(step.desired.manifest, error), error);
+    const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;
+    return { kind: "refused", problem: { ...place, message } };
+  }
+  const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
+  return { kind: "step", report: { ...bare, reason } };
 }
 
 /** Completes the message about a held CRD change, if the plan may end the hold. */
