@@ -10,7 +10,7 @@ const sriov = ["api", "original", "config", "policies", "networks", "pools", "dr
 );
 const layer4 = [...layer3, "controllers/addon", ...sriov];
 const layer5 = [...layer4, "config", "setup", "apiserver"];
-const layer6 = [...layer5, "operations", "http", "dashboard"];
+const layer6 = [...layer5, "operations", "import", "http", "dashboard"];
 
 const LAYERS = {
   errors: [],
@@ -52,6 +52,7 @@ const LAYERS = {
   // The public API. It must not include the daemon's setup.
   library: [...layer4, "apiserver"],
   dashboard: [...layer5, "operations", "http"],
+  import: [...layer5, "operations"],
   daemon: layer6,
   sandbox: [...layer6, "daemon"],
   cli: [...layer6, "daemon", "sandbox"],

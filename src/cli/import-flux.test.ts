@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
+import type { ImportReport } from "../import/index.ts";
 import type { JsonObject, KubeObject } from "../object/index.ts";
-import type { ImportReport } from "../operations/index.ts";
 import { crdOf, FLUX, type FluxSite, fluxSite, kustomization, LACKS_FLUX, objectOf } from "./import-flux.case.ts";
 
 const IN_FLUX = { namespace: FLUX };

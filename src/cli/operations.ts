@@ -1,6 +1,7 @@
 // The functions that commands call. They are gathered here so that they can be loaded on demand (`backend.ts`).
 export { run, sriovWebhook } from "../daemon/index.ts";
 export { openDashboard } from "../dashboard/index.ts";
+export { importReleases, importSecrets } from "../import/index.ts";
 export {
   add,
   adopt,
@@ -20,8 +21,6 @@ export {
   fsck,
   history,
   images,
-  importReleases,
-  importSecrets,
   kubeconfig,
   lint,
   lostNodes,

@@ -1,5 +1,5 @@
+import type { ImportReport } from "../../import/index.ts";
 import { type ObjectRef, PACKAGE_LABEL } from "../../object/index.ts";
-import type { ImportReport } from "../../operations/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { type ManagerSteps, named, type Step } from "./import-steps.ts";
 

@@ -1,5 +1,5 @@
 import { MANAGER_KINDS, SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
-import { type ImportedRelease, type ImportReport, moves } from "../../operations/index.ts";
+import { type ImportedRelease, type ImportReport, moves } from "../../import/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { type ManagerSteps, named, type Step } from "./import-steps.ts";
 

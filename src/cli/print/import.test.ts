@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { ImportedRelease } from "../../operations/index.ts";
+import type { ImportedRelease } from "../../import/index.ts";
 import { printImport } from "./import.ts";
 import type { Paint } from "./report.ts";
 

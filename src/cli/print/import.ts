@@ -1,5 +1,5 @@
 import { UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
-import { type Imported, type ImportReport, moves } from "../../operations/index.ts";
+import { type Imported, type ImportReport, moves } from "../../import/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { countOf, formatTable, formatTitledTable, joinSections, type PaintedCell } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";

@@ -1,0 +1,92 @@
+// Takes the secret values out of the files of a chart's package.
+
+import { isAborted, isKeelsonError } from "../../errors/index.ts";
+import { fieldOf, type JsonObject } from "../../object/index.ts";
+import type { AddedFile } from "../../operations/index.ts";
+import { isEncrypted } from "../../operations/index.ts";
+import { mergeValues } from "../../source/index.ts";
+import { type SecretTest, secretTest } from "../credentials.ts";
+import { isEmpty } from "../draft-files.ts";
+import type { Draft, DraftTools } from "../unit.ts";
+import { parseValues } from "../values-text.ts";
+import { filtered, type Layer, withoutSecrets } from "./chart-values.ts";
+import type { NamedFile } from "./value-files.ts";
+
+/** The files of a package that may have secret values. */
+interface ChartFiles {
+  readonly chart: { readonly path: string; readonly files: readonly AddedFile[] };
+  /** The originals of `valueFiles`. */
+  readonly named: readonly NamedFile[];
+  /** The last has the Application's own values. */
+  readonly layers: readonly Layer[];
+  /** The originals are in the repository that the package will be in. */
+  readonly isPublished: boolean;
+}
+
+interface Drafting {
+  /** The chart's rendered objects and hooks. */
+  readonly manifests: readonly string[];
+  draftOf(layers: readonly Layer[], secretValues: JsonObject): Draft;
+}
+
+/** The draft whose files have no secret values. */
+export async function splitSecrets(
+  { chart, named, layers, isPublished }: ChartFiles,
+  { manifests, draftOf }: Drafting,
+  tools: DraftTools,
+): Promise<{ readonly draft: Draft; readonly notes: readonly string[] }> {
+  const inChart = valuesFilesIn(chart, named);
+  const defaults = inChart.filter(({ path }) => path === `${chart.path}/values.yaml`);
+  const values = [...defaults, ...layers].map((each) => each.values).reduce(mergeValues, {});
+  const without = (isSecret: SecretTest): Draft =>
+    draftOf(
+      [...inChart, ...layers].map((each) => withoutSecrets(each, isSecret)),
+      filtered(values, isSecret),
+    );
+  const maybe = secretTest({ manifests, values, known: [] });
+  const draft = without(maybe);
+  if (await rendersWithoutSecrets(draft, tools)) return { draft, notes: [] };
+  // The search also takes the `type` below a key `credentials`. A copy that stays in its repository discloses nothing,
+  // so from such files only the evident secrets are taken, if the chart needs the others.
+  const evident = secretTest({ manifests, values: {}, known: [] });
+  const own = layers.at(-1)?.values;
+  const lesser = without(
+    (value, keys) =>
+      (keys.reduce<unknown>(fieldOf, own) === undefined
+        ? evident(value, keys.slice(keys.at(-1) === "value" ? -2 : -1))
+        : true) && maybe(value, keys),
+  );
+  if (isPublished && (await rendersWithoutSecrets(lesser, tools)))
+    return {
+      draft: lesser,
+      notes: ["its values files keep values that may be secret, as their originals do: read them"],
+    };
+  return {
+    draft,
+    notes: [
+      "its chart needs its secret values: unless they are encrypted, give keelson lint examples with --overrides",
+    ],
+  };
+}
+
+/** Whether `keelson lint`, which reads no Secret, can render a package. */
+async function rendersWithoutSecrets(draft: Draft, tools: DraftTools): Promise<boolean> {
+  try {
+    if (!isEmpty(draft.secretValues)) await tools.render({ ...draft, secretValues: {} });
+    return true;
+  } catch (error) {
+    if (!isKeelsonError(error) || isAborted(error)) throw error;
+    return false;
+  }
+}
+
+/** The values files in a chart from Git are the user's too. The defaults of an umbrella chart configure its dependencies. */
+function valuesFilesIn(chart: ChartFiles["chart"], named: readonly NamedFile[]): readonly Layer[] {
+  return chart.files.flatMap((file) => {
+    const inner = file.path.slice(chart.path.length + 1);
+    const isValues =
+      /^(?!templates\/|charts\/|crds\/).*(?:values|secrets).*\.ya?ml$/.test(inner) ||
+      named.some(({ bytes }) => bytes.equals(file.bytes));
+    return isValues && !isEncrypted(file.bytes) ? { ...file, values: parseValues(file.bytes) ?? {} } : [];
+  });
+}

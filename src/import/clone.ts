@@ -1,0 +1,141 @@
+// The folder in which `import` looks for the files of Kustomizations and Applications.
+
+import { execFile } from "node:child_process";
+import { existsSync, realpathSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { KeelsonError } from "../errors/index.ts";
+import { withoutCredentials } from "../log/index.ts";
+import type { OperationIo } from "../setup/index.ts";
+import { workingTreeOf } from "../source/index.ts";
+
+const WITHIN_MS = 30_000;
+const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
+const SHOWN_DIGITS = 8;
+
+/** The files of a unit are not in this clone, or its objects not in this cluster. */
+export class Elsewhere extends KeelsonError {
+  constructor(message: string) {
+    super("NotFound", message, { disposition: "user" });
+  }
+}
+
+/** Where a manager reads its files. */
+export interface ManagerSource {
+  /** The URL of a Git repository. Undefined for any other source. */
+  readonly url: string | undefined;
+  /** The commit that runs, if it is known. */
+  readonly commit: string | undefined;
+  /** The source for messages, such as `the OCIRepository flux-system/root`. */
+  readonly description: string;
+}
+
+/** A folder or file of a manager's source, in the clone. */
+export interface Located {
+  /** The real path that stands for the source's root. */
+  readonly root: string;
+  /** The real path of the folder or file. It is inside `root`. */
+  readonly path: string;
+  /** Packages cannot refer to these files, because the add-on directory is outside their working tree. */
+  readonly copies: boolean;
+  /** Says so if the files may not be those that run. */
+  readonly notes: readonly string[];
+}
+
+/** The user's clone. Runs only commands of git that read. */
+export class Clone {
+  /** The real path of the folder that the user is in, or has named. */
+  readonly folder: string;
+  readonly #tree: string | undefined;
+  readonly #copies: boolean;
+  readonly #io: Pick<OperationIo, "environment" | "signal">;
+  readonly #answers: Map<string, Promise<string | undefined>> = new Map();
+
+  /** @throws KeelsonError `InvalidFlag` if the folder does not exist */
+  constructor(folder: string, addonPath: string, io: Pick<OperationIo, "environment" | "signal">) {
+    if (!existsSync(folder)) throw new KeelsonError("InvalidFlag", `--clone ${folder} does not exist`);
+    this.folder = realpathSync(folder);
+    this.#tree = workingTreeOf(this.folder);
+    this.#copies = this.#tree === undefined || !isInside(realPathOf(addonPath), this.#tree);
+    this.#io = io;
+  }
+
+  /**
+   * Finds a path of a source in the clone.
+   *
+   * @throws Elsewhere if the clone is not of that source; KeelsonError if it is, and lacks the path
+   */
+  async locate(source: ManagerSource, written: string): Promise<Located> {
+    const { url, commit, description } = source;
+    const isKnown = await this.#isCloneOf(source);
+    if (url !== undefined && !isKnown)
+      throw new Elsewhere(`its files are in ${withoutCredentials(url)}: run keelson import in a clone of that`);
+    const roots = [...(url === undefined ? [this.folder] : []), ...(this.#tree === undefined ? [] : [this.#tree])];
+    const root = roots.find((each) => existsSync(join(each, written)));
+    if (root === undefined && !isKnown)
+      throw new Elsewhere(`${written} is not in ${this.folder}: run keelson import in the folder of ${description}`);
+    const notes = isKnown
+      ? await this.#compareCommit(commit)
+      : [`${this.folder} is used for ${description}: Keelson cannot tell whether those files are the ones that run`];
+    if (root === undefined) throw new KeelsonError("NotFound", [`${written} is not in the clone`, ...notes].join("; "));
+    const path = realpathSync(join(root, written));
+    if (!isInside(path, root)) throw new KeelsonError("Refused", `${written} is outside ${root}`);
+    const copied =
+      "the add-on directory is outside the clone, so its files are copied: edits of the originals no longer count";
+    return { root, path, copies: this.#copies, notes: this.#copies ? [...notes, copied] : notes };
+  }
+
+  /** A mirror has another URL, but the same commits. */
+  async #isCloneOf({ url, commit = "" }: ManagerSource): Promise<boolean> {
+    if (this.#tree === undefined) return false;
+    if (COMMIT.test(commit) && (await this.#git("cat-file", "-e", `${commit}^{commit}`)) !== undefined) return true;
+    if (url === undefined) return false;
+    const remotes = (await this.#git("config", "--get-regexp", String.raw`^remote\..*\.url$`)) ?? "";
+    return remotes.split("\n").some((line) => repositoryOf(line.replace(/^\S+ /, "")) === repositoryOf(url));
+  }
+
+  async #compareCommit(commit: string | undefined): Promise<readonly string[]> {
+    if (commit === undefined || !COMMIT.test(commit))
+      return ["the cluster does not say which commit runs, so the clone is used as it is"];
+    const head = (await this.#git("rev-parse", "HEAD")) ?? "";
+    const [at, runs] = [head, commit].map((each) => each.slice(0, SHOWN_DIGITS));
+    if (head !== commit)
+      return [`the clone is at ${at || "no commit"}, but the cluster runs ${runs}: its files are used as they are`];
+    const changed = await this.#git("status", "--porcelain", "--untracked-files=no");
+    return changed ? [`the clone has changes that are not in ${runs}: its files are used as they are`] : [];
+  }
+
+  /** The output of git; undefined if it fails. */
+  #git(...args: readonly string[]): Promise<string | undefined> {
+    const { environment, signal } = this.#io;
+    // A partial clone would download a missing commit.
+    const env = { ...environment, GIT_NO_LAZY_FETCH: "1", GIT_OPTIONAL_LOCKS: "0", GIT_TERMINAL_PROMPT: "0" };
+    const answer =
+      this.#answers.get(args.join(" ")) ??
+      new Promise<string | undefined>((done) => {
+        execFile("git", args, { cwd: this.#tree, env, timeout: WITHIN_MS, signal }, (error, stdout) =>
+          done(error === null ? stdout.trim() : undefined),
+        );
+      });
+    this.#answers.set(args.join(" "), answer);
+    return answer;
+  }
+}
+
+/** The host and path of a Git URL, which are the same for HTTPS, SSH and scp-style addresses. */
+export function repositoryOf(url: string): string {
+  const address = /^[a-z][a-z0-9+]*:\/\//i.test(url)
+    ? url.replace(/^[^/]*\/\/(?:[^/]*@)?([^/]*?)(?::\d+)?(?=\/|$)/, "$1")
+    : url.replace(/^(?:[^/]*@)?([^/:]*):\/?/, "$1/");
+  return address.replace(/(?:\.git)?\/*$/, "").toLowerCase();
+}
+
+/** The real path of a file or folder that may not exist yet. */
+export function realPathOf(path: string): string {
+  const absolute = resolve(path);
+  return existsSync(absolute) ? realpathSync(absolute) : join(realPathOf(dirname(absolute)), basename(absolute));
+}
+
+/** Whether a path is a folder, or below it. */
+export function isInside(path: string, folder: string): boolean {
+  return join(path, "/").startsWith(join(folder, "/"));
+}

@@ -1,0 +1,72 @@
+// Flux decodes an object of a built-in kind into its Go type, which silently drops a misspelled or misplaced field. The API
+// server would reject that field when Keelson applies it.
+
+import { isAborted, isKeelsonError } from "../../errors/index.ts";
+import { fieldOf, isJsonObject, type KubeObject, parseApiVersion, parseJson } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { listAt, mappingAt, textAt, valueAt } from "../declaration.ts";
+
+type Path = readonly (string | number)[];
+
+const BUILT_IN_GROUP = /^[^.]*$|\.k8s\.io$/;
+
+/** Reads the cluster's OpenAPI document of each API version at most once, and only if an object may need it. */
+export class UnknownFields {
+  readonly #schemas: Map<string, Promise<unknown>> = new Map();
+
+  /** The paths of a manifest's fields that neither the live object nor the schema has. */
+  async of(manifest: KubeObject, live: KubeObject, term: Term): Promise<readonly Path[]> {
+    const { apiVersion, kind } = manifest;
+    const { group, version } = parseApiVersion(apiVersion);
+    const absent = BUILT_IN_GROUP.test(group) ? absentIn(manifest, live, []) : [];
+    if (absent.length === 0) return [];
+    const read = this.#schemas.get(apiVersion) ?? schemasOf(apiVersion, term);
+    this.#schemas.set(apiVersion, read);
+    const schemas = await read;
+    const isOwn = (each: unknown): boolean =>
+      textAt(each, "group") === group && textAt(each, "version") === version && textAt(each, "kind") === kind;
+    const root = Object.values(Object(schemas)).find((each) =>
+      listAt(each, "x-kubernetes-group-version-kind").some(isOwn),
+    );
+    return absent.filter((path) => isUnknown(path, root, schemas));
+  }
+}
+
+/** A path as a JSON pointer. */
+export function pointerOf(path: Path): string {
+  return path.map((step) => `/${String(step).replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
+}
+
+function absentIn(written: unknown, live: unknown, path: Path): readonly Path[] {
+  if (Array.isArray(written) && Array.isArray(live))
+    return written.flatMap((item, at) => absentIn(item, live[at], [...path, at]));
+  if (!isJsonObject(written) || !isJsonObject(live)) return [];
+  return Object.entries(written).flatMap(([key, part]) =>
+    Object.hasOwn(live, key) ? absentIn(part, live[key], [...path, key]) : [[...path, key]],
+  );
+}
+
+function isUnknown([step, ...rest]: Path, written: unknown, schemas: unknown): boolean {
+  const reference = textAt(written, "$ref") || textAt(listAt(written, "allOf")[0], "$ref");
+  const schema = reference === "" ? written : fieldOf(schemas, reference.replace(/.*\//, ""));
+  if (step === undefined || schema === undefined) return false;
+  if (typeof step === "number") return isUnknown(rest, fieldOf(schema, "items"), schemas);
+  const properties = mappingAt(schema, "properties");
+  if (Object.hasOwn(properties, step)) return isUnknown(rest, properties[step], schemas);
+  return (
+    rest.length === 0 && Object.keys(properties).length > 0 && !fieldOf(schema, "x-kubernetes-preserve-unknown-fields")
+  );
+}
+
+/** Without the document, the comparison with the cluster reports the field. */
+async function schemasOf(apiVersion: string, { client, signal }: Term): Promise<unknown> {
+  try {
+    const { body } = await client.raw("GET", `/openapi/v3/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}`, {
+      signal,
+    });
+    return valueAt(parseJson(body), "components.schemas");
+  } catch (error) {
+    if (!isKeelsonError(error) || isAborted(error)) throw error;
+    return undefined;
+  }
+}

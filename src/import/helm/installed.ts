@@ -1,0 +1,33 @@
+import type { HelmRelease, HelmRevision } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { type ClusterObjects, type Declaration, UNDECLARED } from "../declaration.ts";
+import { FLUX_CHARTS } from "../flux/own-objects.ts";
+import { fluxDeclaration } from "./helm-release.ts";
+import { k3sDeclaration } from "./k3s.ts";
+import type { ListedRelease, ReleaseName } from "./releases.ts";
+import { type SplitValues, splitValues } from "./values.ts";
+
+/** All that the cluster says about a release. */
+export interface Installed extends ReleaseName {
+  readonly release: HelmRelease;
+  /** The last revision that was deployed. */
+  readonly revision: HelmRevision;
+  readonly declared: Declaration;
+  readonly values: SplitValues;
+}
+
+/**
+ * Reads the controller's objects and the values of a release.
+ *
+ * @throws KeelsonError if the release cannot be imported
+ */
+export async function readInstalled(listed: ListedRelease, cluster: ClusterObjects): Promise<Installed> {
+  if ("problem" in listed) throw new KeelsonError("Unreadable", listed.problem);
+  const { deployed: revision, newest } = listed.release;
+  if (revision === undefined)
+    throw new KeelsonError("Refused", `it is ${newest.info.status}, and no revision of it is deployed`);
+  if (FLUX_CHARTS.includes(revision.chart.metadata.name))
+    throw new KeelsonError("Refused", "it installs Flux, so its package would bring Flux back");
+  const declared = (await fluxDeclaration(listed, cluster)) ?? (await k3sDeclaration(listed, cluster)) ?? UNDECLARED;
+  return { ...listed, revision, declared, values: await splitValues(revision, declared, cluster) };
+}

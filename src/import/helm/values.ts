@@ -1,0 +1,127 @@
+// Splits a release's values into those that may be in clear text, those that stay in their Secrets, and other secret ones.
+
+import { type HelmRevision, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { equalJson, fieldOf, isJsonObject, type JsonObject, parseJson, stringifyJson } from "../../object/index.ts";
+import { mergeValues, type ValuesReference, valueIn, withTarget } from "../../source/index.ts";
+import { type SecretTest, secretTest } from "../credentials.ts";
+import type { ClusterObjects, Declaration, SecretKey } from "../declaration.ts";
+import { derivedTest, keysIn } from "../derived-text.ts";
+import { parseValues } from "../values-text.ts";
+import { idOf, type ReleaseName } from "./releases.ts";
+
+/** A Secret that a package keeps reading, from a copy in `keelson-system`. */
+export interface KeptReference {
+  readonly source: ReleaseName;
+  readonly reference: ValuesReference;
+  readonly text: string;
+}
+
+/** A release's values, by where the package keeps them. */
+export interface SplitValues {
+  readonly plain: JsonObject;
+  /** Plain values that win over those of `references`. */
+  readonly overriding: JsonObject;
+  readonly secret: JsonObject;
+  /** The keys in `secret` that are secret themselves. */
+  readonly hiddenKeys: readonly string[];
+  /** Whether one of the secret values wins over one of `references`. */
+  readonly isSecretOverriding: boolean;
+  readonly references: readonly KeptReference[];
+  readonly isSecret: SecretTest;
+  readonly notes: readonly string[];
+}
+
+interface Leaf {
+  readonly keys: readonly string[];
+  readonly value: unknown;
+}
+
+/** Splits the values that Helm has stored, which are the result of merging all of the controller's sources. */
+export async function splitValues(
+  revision: HelmRevision,
+  declared: Declaration,
+  cluster: ClusterObjects,
+): Promise<SplitValues> {
+  const { references, notes } = await readReferences(declared.secretKeys, cluster);
+  const targets = references.filter(({ reference }) => reference.targetPath !== undefined);
+  const files = references.filter((each) => !targets.includes(each)).map(({ text }) => parseValues(text) ?? {});
+  // A value with a `targetPath` wins over all others, also in a list, so it is removed from every layer.
+  const withoutTargets = (values: JsonObject): unknown => {
+    const paths = targets.map(({ reference }) => ({ path: reference.targetPath ?? "", value: undefined }));
+    return parseJson(stringifyJson(paths.reduce(withTarget, values)));
+  };
+  const provided = files.reduce(mergeValues, {});
+  const [repeated, open] = [provided, declared.openValues].map(withoutTargets);
+  const known = [...declared.substituted, ...targets.map(({ text }) => String(valueIn(text)))];
+  const isSecret = secretTest({
+    manifests: [revision, ...revision.hooks].map(({ manifest }) => manifest),
+    values: revision.config,
+    known,
+  });
+  const at = (values: unknown, { keys }: Leaf): unknown => keys.reduce(fieldOf, values);
+  const isOpen = (leaf: Leaf): boolean => equalJson(at(open, leaf), leaf.value);
+  const isProvided = (leaf: Leaf): boolean => at(provided, leaf) !== undefined;
+  const own = leavesIn(withoutTargets(revision.config), []).filter(
+    (leaf) => !equalJson(at(repeated, leaf), leaf.value) && (!isProvided(leaf) || isOpen(leaf)),
+  );
+  // A value that no open source explains came from a Secret, even if that Secret has since changed or been deleted.
+  const isFromSecret = (leaf: Leaf): boolean => declared.secretKeys.length > 0 && !isOpen(leaf);
+  const secret = own.filter((leaf) => isFromSecret(leaf) || isSecret(leaf.value, leaf.keys));
+  const plain = own.filter((leaf) => !secret.includes(leaf));
+  return {
+    plain: treeOf(plain.filter((leaf) => !isProvided(leaf))),
+    overriding: treeOf(plain.filter(isProvided)),
+    secret: treeOf(secret),
+    hiddenKeys: keysIn(treeOf(secret)).filter(derivedTest(known)),
+    isSecretOverriding: secret.some(isProvided),
+    references,
+    isSecret,
+    notes,
+  };
+}
+
+/** The name of the Secret in `keelson-system` for the secret values that are in no other Secret and are not encrypted. */
+export function ownSecretName(release: string): string {
+  return `${release}-secret-values`;
+}
+
+/** The paths of the values in a tree, for messages. A hidden key is shown as `*`. */
+export function pathsOf(values: JsonObject, hidden: readonly string[]): readonly (readonly string[])[] {
+  return leavesIn(values, []).map(({ keys }) => keys.map((key) => (hidden.includes(key) ? "*" : key)));
+}
+
+async function readReferences(
+  keys: readonly SecretKey[],
+  cluster: ClusterObjects,
+): Promise<Pick<SplitValues, "references" | "notes">> {
+  const [references, notes]: [KeptReference[], string[]] = [[], []];
+  for (const { namespace, name, valuesKey, targetPath, isOptional, isLiteral } of keys) {
+    const source = { namespace, name };
+    const text = (await cluster.data("Secret", source)).get(valuesKey);
+    const isUsable = (each: string): boolean =>
+      targetPath === undefined
+        ? each.trim() !== "" && parseValues(each) !== undefined
+        : !isLiteral || valueIn(each) === each;
+    if (text !== undefined && isUsable(text)) {
+      // The copy's name has the namespace, because Secrets of several namespaces may have the same name.
+      const copy = namespace === SYSTEM_NAMESPACE ? name : `${namespace}.${name}`;
+      const reference = { kind: "Secret", name: copy, valuesKey, ...(targetPath && { targetPath }) } as const;
+      references.push({ source, reference, text });
+    } else if (text !== undefined || isOptional !== true) {
+      const why = text === undefined ? "is missing" : "is not usable in valuesFrom";
+      notes.push(`${valuesKey} of the Secret ${idOf(source)} ${why}, so its values are taken from the release`);
+    }
+  }
+  return { references, notes };
+}
+
+/** A list is one leaf, because Helm replaces a list as a whole. */
+function leavesIn(value: unknown, keys: readonly string[]): readonly Leaf[] {
+  if (!isJsonObject(value) || (keys.length > 0 && Object.keys(value).length === 0)) return [{ keys, value }];
+  return Object.entries(value).flatMap(([key, part]) => leavesIn(part, [...keys, key]));
+}
+
+function treeOf(leaves: readonly Leaf[]): JsonObject {
+  const trees = leaves.map(({ keys, value }) => keys.reduceRight((inner, key) => ({ [key]: inner }), value));
+  return trees.filter(isJsonObject).reduce(mergeValues, {});
+}

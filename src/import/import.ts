@@ -1,0 +1,243 @@
+import { join } from "node:path";
+import type { Settings } from "../config/index.ts";
+import { describeManager, findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../controllers/addon/index.ts";
+import { isKeelsonError, messageOf } from "../errors/index.ts";
+import { install, loadVariants } from "../operations/index.ts";
+import { type OperationIo, withClient } from "../setup/index.ts";
+import { releaseOf, requireLocalPath } from "../source/index.ts";
+import { type ArgoRemains, argoRemains } from "./argo-cd/remains.ts";
+import { unlessForbidden, valueAt } from "./declaration.ts";
+import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
+import { excludeOthers } from "./exclude-others.ts";
+import { firstOf } from "./first-of.ts";
+import { type FluxRemains, fluxRemains } from "./flux/remains.ts";
+import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./helm/entry.ts";
+import { idOf } from "./helm/releases.ts";
+import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
+import { describeReaders } from "./read-by-manager.ts";
+import { type Imported, type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
+import { type ImportOptions, type Selected, select } from "./selection.ts";
+import { keyOf, type Moves, type UnitInputs } from "./unit.ts";
+import { packagesOfUnit, prepareUnit } from "./unit-entry.ts";
+
+/** The result of `keelson import`. */
+export interface ImportReport {
+  readonly clusterName: string;
+  readonly path: string;
+  readonly releases: readonly ImportedRelease[];
+  /** Flux's Kustomizations and Argo CD's Applications, parents first. */
+  readonly units?: readonly ImportedUnit[];
+  /** The folder in which the files of `units` were looked for. */
+  readonly clone?: string;
+  /** The directory has environments or overrides, which the comparison with the cluster has not applied. */
+  readonly hasOverrides: boolean;
+  readonly flux?: FluxRemains;
+  readonly argo?: ArgoRemains;
+  /** About the objects of Flux and Argo CD that stay, such as those that depend on what moves. */
+  readonly warnings?: readonly string[];
+}
+
+/**
+ * Runs `keelson import`: writes packages for the selected Helm releases, Kustomizations and Applications. Sends only reads
+ * and dry runs to the cluster, and writes only folders that do not exist.
+ */
+export async function importReleases(
+  settings: Settings,
+  options: ImportOptions,
+  io: OperationIo,
+): Promise<ImportReport> {
+  requireLocalPath(settings.addonPath);
+  const { snapshot, packages: existing, variants } = await loadVariants(settings, io);
+  return withClient(settings, io, async (client, clusterName) => {
+    const selected = await select(options, { client, signal: io.signal, settings, io, existing });
+    const { context } = selected;
+    const prepared = await prepareAll(selected);
+    const dependencies = dependenciesOf(orderOf(prepared, selected));
+    const releaseEntries = prepared.releases.map((entry) => write(entry, dependencies, context));
+    const unitEntries = prepared.units.map((entry) => write(entry, dependencies, context));
+    const earlier = await movedEarlier(context);
+    const held = holdsOf([...releaseEntries, ...unitEntries], { dependencies, earlier }, context);
+    const releases = releaseEntries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const units = unitEntries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const moving = new Set([...earlier, ...releases.filter(moves).map(idOfRelease), ...units.filter(moves).map(keyOf)]);
+    const isMoving: Moves = (manager) => moving.has(context.idOfManager(manager));
+    const packages = [...releaseEntries, ...unitEntries].flatMap((entry) => entry.packages);
+    const outcome = { releases, units, packages, moves: isMoving, cluster: context.cluster };
+    const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
+    const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
+    const excluded = unitEntries.some((each) => each.packages.length > 0) ? excludeOthers(snapshot, context) : [];
+    const readers = packages.length > 0 ? await describeReaders(selected.allUnits, context) : [];
+    const warnings = [
+      ...selected.warnings,
+      ...readers,
+      ...excluded,
+      ...awaited([...releaseEntries, ...unitEntries], dependencies),
+      ...ofFlux,
+      ...ofArgo,
+    ];
+    return {
+      ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
+      ...(units.length > 0 && { units, clone: context.clone.folder }),
+      ...(warnings.length > 0 && { warnings }),
+    };
+  });
+}
+
+interface Prepared {
+  readonly releases: readonly ReleaseEntry[];
+  readonly units: readonly Entry<ImportedUnit>[];
+}
+
+/** Releases come first, so that they get their own names. */
+async function prepareAll({ context, releases, units, allUnits }: Selected): Promise<Prepared> {
+  const prepared: { releases: ReleaseEntry[]; units: Entry<ImportedUnit>[] } = { releases: [], units: [] };
+  const progress = (name: string): void => {
+    const done = prepared.releases.length + prepared.units.length;
+    context.io.progress(`importing ${name} (${done + 1} of ${releases.length + units.length})`);
+  };
+  // A package that exists may have values that are encrypted for the key of any Kustomization.
+  const sops: Record<string, string> = {};
+  for (const unit of context.existing.length > 0 && releases.length > 0 ? allUnits : [])
+    Object.assign(sops, (await unit.inputs().catch(unlessUnreadable))?.sops);
+  for (const listed of releases) {
+    progress(idOf(listed));
+    const hasTwin = releases.some((each) => each !== listed && each.name === listed.name);
+    prepared.releases.push(await prepareRelease(listed, { hasTwin, sops }, context));
+  }
+  for (const unit of units) {
+    progress(keyOf(unit));
+    prepared.units.push(await prepareUnit(unit, context));
+  }
+  // A chart's package lacks the HelmReleases that the chart renders, so it is of no use without their packages.
+  const usable = prepared.releases.filter(({ failure }) => failure === undefined);
+  const alone = heldBack(new Map(usable.map(({ id, linked }) => [id, linked])));
+  const unlessAlone = (entry: ReleaseEntry): ReleaseEntry => {
+    const { name, namespace, chart } = entry.row;
+    const reason = alone.get(entry.id);
+    const row = { name, namespace, ...(chart && { chart }) };
+    return reason === undefined ? entry : failed(entry.id, row, `it ${reason}: import both`);
+  };
+  return { ...prepared, releases: prepared.releases.map(unlessAlone) };
+}
+
+function unlessUnreadable(error: unknown): UnitInputs | undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+  return undefined;
+}
+
+/** All that a package can depend on: the entries, and what is not selected. */
+function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyMap<string, Ordered> {
+  const { existing, idOfManager } = context;
+  const entries = new Map<string, Entry>([...prepared.releases, ...prepared.units].map((each) => [each.id, each]));
+  const partsOf = (id: string, written: readonly { readonly name: string }[]): Pick<Ordered, "packages" | "stays"> => {
+    const entry = entries.get(id);
+    if (entry !== undefined && entry.failure === undefined) return { packages: entry.packages, stays: false };
+    return { packages: written.map(({ name }) => ({ name, objects: [] })), stays: written.length === 0 };
+  };
+  const all = new Map<string, Ordered>();
+  for (const found of existing.flatMap((each) => (each.kind === "valid" ? each : []))) {
+    const id = idOfRelease(releaseOf(found.descriptor));
+    if (found.descriptor.spec.chart !== undefined)
+      all.set(id, { ...partsOf(id, [found]), needs: [], children: [], covers: [] });
+  }
+  for (const { id, needs = [] } of prepared.releases)
+    all.set(id, { ...partsOf(id, all.get(id)?.packages ?? []), needs, children: [], covers: [] });
+  for (const unit of allUnits)
+    all.set(keyOf(unit), {
+      ...partsOf(keyOf(unit), packagesOfUnit(unit, existing)),
+      needs: unit.needs.map(idOfManager),
+      children: unit.children.map(idOfManager),
+      covers: unit.covers.map(idOfManager),
+    });
+  return all;
+}
+
+/** Writes the new packages of an entry, and warns of the dependencies that they lack. */
+function write<T extends Imported>(
+  entry: Entry<T>,
+  dependencies: ReadonlyMap<string, Dependencies>,
+  { settings: { addonPath } }: Context,
+): Entry<T> {
+  const warnings = new Set(entry.row.warnings);
+  for (const { name, files } of entry.packages) {
+    const { after = [], cyclic = [], lost = [] } = dependencies.get(name) ?? {};
+    if (files === undefined) continue;
+    try {
+      install(join(addonPath, name), files(after), true);
+    } catch (cause) {
+      const why = `cannot write to ${addonPath} (see --addon-path): ${messageOf(cause)}`.replace(/, \w+ '.*/s, "");
+      return failed(entry.id, entry.row, isKeelsonError(cause) ? cause.message : why);
+    }
+    // A dependency that is no add-on would make the package wait forever.
+    for (const id of lost.map((each) => each.replace(/^release /, "")))
+      warnings.add(`it depends on ${id}, which is no package: once it is, add it to keelson.dev/after`);
+    for (const other of cyclic) warnings.add(`it does not wait for ${other}, which needs it to become ready`);
+  }
+  return { ...entry, row: { ...entry.row, warnings: [...warnings] } };
+}
+
+/** Flux and Argo CD may count a dependency as met although it is not ready. Keelson would wait, with the old manager stopped. */
+function awaited(entries: readonly Entry[], dependencies: ReadonlyMap<string, Dependencies>): readonly string[] {
+  return entries.flatMap(({ packages, unready = [] }) => {
+    const own = packages.map(({ name }) => name);
+    const waiting = [...dependencies].flatMap(([name, { after }]) =>
+      after.some((each) => own.includes(each)) ? name : [],
+    );
+    if (unready.length === 0 || waiting.length === 0) return [];
+    return `${own.join(", ")} is not ready (${firstOf(unready, 1)}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after`;
+  });
+}
+
+/** The ids of the releases that a package has taken over already, while their HelmRelease is still there. */
+async function movedEarlier(context: Context): Promise<readonly string[]> {
+  const { cluster, existing } = context;
+  const helmReleases = await cluster.list(MANAGER_KINDS.HelmRelease).catch(unlessForbidden([]));
+  const releases = helmReleases.filter((each) => valueAt(each, "spec.suspend") === true).map(releaseOfHelmRelease);
+  const moved: string[] = [];
+  for (const release of releases.filter((each) => packageOfRelease(each, existing) !== undefined))
+    if ((await findReleases(release, context)).length === 0) moved.push(idOfRelease(release));
+  return moved;
+}
+
+/** The entries that are the same as the cluster, but have to wait for another that does not move, each with the reason. */
+function holdsOf(
+  entries: readonly Entry[],
+  known: { readonly dependencies: ReadonlyMap<string, Dependencies>; readonly earlier: readonly string[] },
+  { idOfManager }: Context,
+): ReadonlyMap<string, string> {
+  const owners = new Map(entries.flatMap(({ id, packages }) => packages.map(({ name }) => [name, id])));
+  const requiredBy = ({ packages, managers, linked }: Entry): ReadonlyMap<string, string> => {
+    const after = packages.flatMap(({ name }) => known.dependencies.get(name)?.after ?? []);
+    const readable = managers.filter(({ isForbidden }) => !isForbidden);
+    return new Map([
+      // Its package would wait for that one, and meanwhile nothing would reconcile its objects.
+      ...after
+        .filter((name) => owners.has(name))
+        .map((name) => [owners.get(name) ?? "", `depends on ${name}, which does not move yet`] as const),
+      ...readable.map((each) => [idOfManager(each), `has another manager (${describeManager(each)})`] as const),
+      ...linked,
+    ]);
+  };
+  const same = entries.filter(({ failure, differences }) => failure === undefined && differences.length === 0);
+  return heldBack(
+    new Map([
+      ...known.earlier.map((id) => [id, new Map<string, string>()] as const),
+      ...same.map((entry) => [entry.id, requiredBy(entry)] as const),
+    ]),
+  );
+}
+
+function resultOf<T extends Imported>(entry: Entry<T>, hold: string | undefined): Omit<T, "outcome"> & Imported {
+  const { failure, differences, packages } = entry;
+  const { warnings = [], ...known } = entry.row;
+  const row = { ...known, ...(warnings.length > 0 && { warnings }) } as Omit<T, "outcome"> & Omit<Imported, "outcome">;
+  const reasons = [...differences, ...(hold === undefined ? [] : [hold])].join(", and ");
+  if (failure !== undefined) return { ...row, outcome: "not-imported", message: failure };
+  if (packages.length === 0)
+    return reasons === ""
+      ? { ...row, outcome: "needs-no-package" }
+      : { ...row, outcome: "not-imported", message: `it ${reasons}` };
+  const named = { ...row, packages: packages.map(({ name }) => name) };
+  if (reasons === "") return { ...named, outcome: "takes-over" };
+  return { ...named, outcome: "differs", message: `${"kind" in row ? "it" : "the release"} ${reasons}` };
+}
