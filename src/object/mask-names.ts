@@ -1,9 +1,14 @@
 // What the name of a variable, a setting or a Secret's key says about its value.
 
-const CREDENTIAL_NAME =
-  /pass(?:word|phrase|wd)?s?$|secrets?$|tokens?$|credentials?$|(?:api|access|secret|private|license|account|tls)[-_.]?key$|^auth$/i;
+const KEY_USES =
+  "api|app|access|secret|private|licen[sc]e|account|tls|auth|master|encryption|signing|shared|session|routing";
+const WORDS =
+  "pass(?:word|phrase|wd)?|pwd?|secret|token|credential|creds|connection[-_.]?string|authorization|dsn|salt";
+/** The one list of words that end the name of a credential, as the source of a case-insensitive regular expression. */
+export const CREDENTIAL_WORDS: string = `(?:${WORDS}|(?:${KEY_USES})[-_.]?key)s?(?:[-_.]?(?:hash|base|base64|b64|value|data))?`;
+const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_WORDS}$|^auth$`, "i");
 /** Words that only end like a credential. They must stand alone: `STANDBYPASS` may be a standby's password. */
-const ORDINARY_WORD = /(?:^| )(?:bypass|compass|surpass|overpass|underpass|trespass)$/;
+const ORDINARY_WORD = /(?:^| )(?:bypass|compass|surpass|overpass|underpass|trespass|basalt)$/;
 /** Names of a quantity, such as `MAX_OUTPUT_TOKENS`. */
 const QUANTITY = /(?:^| )(?:max|maximum|min|minimum|num|number|total) (?:.* )?(?:tokens|secrets|credentials)$/;
 const HOST_KEY = /(?:^| )(?:host|hostname)s?$/;

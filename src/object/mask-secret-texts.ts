@@ -10,7 +10,17 @@ import type { KubeObject } from "./types.ts";
 /** Shorter values of a Secret, such as ports, often occur in unrelated text. */
 export const MIN_LENGTH = 8;
 /** Matches the password in a URL, unless it refers to a variable. */
-export const URL_PASSWORD: RegExp = /(?<=:\/\/[^/\s:@]{0,256}:)(?!\$[({])[^/\s@]+(?=@)/g;
+const URL_PASSWORD = /(?<=:\/\/[^/\s:@]{0,256}:)(?!\$[({])[^/\s@]+(?=@)/;
+/** Matches the password in a data source name without a scheme: `user:PASSWORD@tcp(host)/db`. */
+const DSN_PASSWORD = /(?<=(?:^|[\s"'=])[\w.-]{1,256}:)(?!\$[({]|\{\{|\/\/)\S{1,256}(?=@(?:tcp[46]?|unix)\()/;
+/** Matches the token in the value of an Authorization header. A word in a sentence, as in "Bearer token", is none. */
+const HEADER_TOKEN =
+  /(?<=\b[Bb]earer {1,8})(?![A-Za-z][a-z]{0,15}\.?(?![\w.~+/=-]))[\w.~+/=-]+|(?<=^Bearer )[\w.~+/=-]+$|(?<=(?:^|: |["'=])Basic )(?![A-Za-z][a-z]*\b)[\w+/]{8,}={0,2}/;
+/** Matches the texts that are credentials by their form, whatever their name is. */
+export const CREDENTIAL_FORM: RegExp = new RegExp(
+  [URL_PASSWORD, DSN_PASSWORD, HEADER_TOKEN].map(({ source }) => source).join("|"),
+  "g",
+);
 
 /** Matches the keys of a Secret that say where a credential is used. */
 const ADDRESS_KEY = /(?:^|[-_.])(?:user|username|name|namespace|database|dbname|region|bucket|type)$/i;
@@ -66,6 +76,11 @@ export function listedValuesOf({ type: _, ...rest }: KubeObject): readonly strin
   return [...values.filter(({ length }) => length >= MIN_LENGTH), ...credentials.map(({ text }) => text)];
 }
 
+/** Whether a text has a credential by its form: the password of a URL or a data source name, or an Authorization header's token. */
+export function hasCredentialForm(text: string): boolean {
+  return text.search(CREDENTIAL_FORM) >= 0;
+}
+
 /** Where a file or a command line has a private key, or a setting that is named like a credential. */
 export function credentialSpansIn(text: string): readonly Span[] {
   const keys = [...text.matchAll(PRIVATE_KEY)].map(({ 0: key, index }): Span => [index, key.length]);
@@ -94,7 +109,7 @@ function settingSpansIn(text: string): readonly Span[] {
 function credentialsIn(text: string): readonly string[] {
   const [, user = "", rest = ""] = URL_PARTS.exec(text.trim()) ?? [];
   return [
-    ...(text.match(URL_PASSWORD) ?? []),
+    ...(text.match(CREDENTIAL_FORM) ?? []),
     ...`${user}/${rest}`.split(/[/?#&=:;]/).filter((part) => TOKEN.test(part)),
     ...settingSpansIn(text).map(([at, length]) => text.slice(at, at + length)),
     ...(text.includes("PRIVATE KEY-----") ? (text.match(/^[\w+/=]{16,}$/gm) ?? []) : []),

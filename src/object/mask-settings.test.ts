@@ -8,14 +8,19 @@ const shown = (path: string, after: unknown, before: unknown = "x"): unknown =>
   mask.changes([{ path, before, after }])[0]?.after;
 
 describe("a credential that is in no Secret", () => {
-  it.each(["data.DB_PASSWORD", 'data["db.password"]', "data.clientSecret", "spec.env.API_TOKEN"])(
-    "is masked at %s",
-    (path) => {
-      expect(mask.changes([{ path, before: "hidden-1", after: "hidden-2" }])).toEqual([
-        { path, before: "***", after: "*** (changed)" },
-      ]);
-    },
-  );
+  it.each([
+    "data.DB_PASSWORD",
+    'data["db.password"]',
+    "data.clientSecret",
+    "spec.env.API_TOKEN",
+    "data.bindpw",
+    "data.DB_PW",
+    "data.MQTT_PASS",
+  ])("is masked at %s", (path) => {
+    expect(mask.changes([{ path, before: "hidden-1", after: "hidden-2" }])).toEqual([
+      { path, before: "***", after: "*** (changed)" },
+    ]);
+  });
 
   it("is masked in a whole object and in a new map, and its neighbours are not", () => {
     const open = {
@@ -44,6 +49,13 @@ describe("a credential that is in no Secret", () => {
     ['{"auth":{"password":"hidden","tokens":["a","b"],"n":1}}', '{"auth":{"password":"***","tokens":***,"n":1}}'],
     ["- name: DB_PASSWORD\n  value: hidden\n- name: A", "- name: DB_PASSWORD\n  value: ***\n- name: A"],
     ["--password=hid,den --v=2", "--password=*** --v=2"],
+    ["run --token hidden -password 'hid den' --v 2", "run --token *** -password '***' --v 2"],
+    ["run \\\n  --api-key \\\n  hidden", "run \\\n  --api-key \\\n  ***"],
+    ['["--token", "hidden", "--v"]', '["--token", "***", "--v"]'],
+    ["args:\n  - --token\n  - hidden\n  - --v", "args:\n  - --token\n  - ***\n  - --v"],
+    ["db=app:hid@den@tcp(db:3306)/app", "db=app:***@tcp(db:3306)/app"],
+    ["curl -H 'X-Auth: Bearer hid.d3n' a", "curl -H 'X-Auth: Bearer ***' a"],
+    ["Bearer hidden", "Bearer ***"],
     ["run --env=DB_PASSWORD=hidden now", "run --env=DB_PASSWORD=*** now"],
     ["url: https://a/?token=hidden&v=2", "url: https://a/?token=***&v=2"],
   ])("is masked in the text %j", (text, masked) => {
@@ -53,10 +65,21 @@ describe("a credential that is in no Secret", () => {
   it.each([
     "MAX_TOKENS=200\nCACHE_BYPASS=all\nPASSWORD_FILE=/path\nDB_PASSWORD=\nUSE_TOKEN=false # why\n",
     `A_TOKEN=$TOKEN\nB_TOKEN="\${TOKEN}"\npassword: {{ .password }}\n--token=$(TOKEN)`,
+    "run --token $(TOKEN) --use-token --v 2 --token-file a --tls-secret name, with a Bearer token.",
     "imagePullSecrets: [a]\nprivate_key: /etc/tls/tls.key\nauth: none",
     "arn:aws:secretsmanager:eu:1:secret:db if token == other, renew the token: it expires",
   ])("is not seen in %j", (text) => {
     expect(shown("data.file", text)).toBe(text);
+  });
+
+  it("is masked as the argument after its flag, and marked if it changes", () => {
+    const before = ["--token", "old", "--password", "same"];
+    const after = ["--use-token", "--v", "2", "--token", "new", "--password", "same", "--api-key", "$(KEY)"];
+
+    expect(mask.changes([{ path: "spec.args", before, after }])[0]).toMatchObject({
+      before: ["--token", "***", "--password", "***"],
+      after: ["--use-token", "--v", "2", "--token", "*** (changed)", "--password", "***", "--api-key", "$(KEY)"],
+    });
   });
 
   it("is marked in a file if it changes", () => {

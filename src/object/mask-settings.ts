@@ -15,6 +15,10 @@ const VARIABLE_NAME = /^[A-Z][A-Z\d_]*$/;
 const NAME = /(?<![\w.-])([\w.-]+)(?:["']?[ \t]*=(?![=~])|["'][ \t]*:|[ \t]*:(?=[ \t]))[ \t]*/g;
 /** Matches a variable in the form of a container's `env`, up to its value. */
 const NAMED_VALUE = /\bname["']?: *["']?([\w.-]+)["']?,?\s+["']?value["']?: */g;
+/** Matches a flag up to a value that is a separate argument: in a command line, or in a list in JSON or YAML. */
+const FLAG =
+  /(?<![^\s"'[,(])(--?\w[\w.-]*)(?:["']?[ \t]*\r?\n[ \t]*-[ \t]+|["']?,\s*|(?:[ \t]|\\\r?\n)+)(?![\s=:|&;<>\\])/g;
+const IS_FLAG = /^(?:--\w[\w.-]*|-[a-z][a-z.-]*)(?:=|$)/;
 const STARTS_LINE = /(?:^|\n)[ \t]*(?:(?:export|-|#)[ \t]+)?["']?$/;
 const QUOTED = /^(?:"((?:\\.|[^"\\])*)"|'((?:''|[^'])*)')(?![\w$])/s;
 /** How far before a name the start of its line is looked for. */
@@ -34,6 +38,14 @@ export function isCredentialField(keys: readonly string[], value: string): boole
   const name = keys.at(-1) ?? "";
   const isSetting = VARIABLE_NAME.test(name) || keys.at(-2) === "data" || keys.at(-2) === "binaryData";
   return isSetting && namesCredential(name) && !isHarmless(value);
+}
+
+/** The flag before an item of a list of arguments, if that flag says that the item is a credential: `--token`, `VALUE`. */
+export function flagOfCredential(list: readonly unknown[], at: number): string | undefined {
+  const flag = list[at - 1];
+  const value = list[at];
+  if (typeof flag !== "string" || !/^--?\w[\w.-]*$/.test(flag) || !namesCredential(flag)) return undefined;
+  return typeof value === "object" || isHarmless(String(value)) || IS_FLAG.test(String(value)) ? undefined : flag;
 }
 
 /** Where a text has the values of settings that are named like credentials. */
@@ -63,10 +75,10 @@ export function maskSettings(text: string, earlier = ""): string {
 }
 
 function settingsIn(text: string): readonly Setting[] {
-  return [...text.matchAll(NAME), ...text.matchAll(NAMED_VALUE)]
+  return [...text.matchAll(NAME), ...text.matchAll(NAMED_VALUE), ...text.matchAll(FLAG)]
     .filter(([, name = ""]) => namesCredential(name))
     .flatMap((match) => settingAt(text, match) ?? [])
-    .filter(({ value }) => !isHarmless(value))
+    .filter(({ name, value }) => !isHarmless(value) && !(name.startsWith("-") && IS_FLAG.test(value)))
     .sort((a, b) => a.at - b.at);
 }
 

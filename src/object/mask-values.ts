@@ -6,14 +6,14 @@ import { equalJson } from "./json-value.ts";
 import { isCredentialName } from "./mask-names.ts";
 import { isSecret, maskSecret } from "./mask-secret.ts";
 import {
+  CREDENTIAL_FORM,
   credentialSpansIn,
   listedValuesOf,
   MIN_LENGTH,
   maskedFormsOf,
   secretFormsOf,
-  URL_PASSWORD,
 } from "./mask-secret-texts.ts";
-import { isCredentialField, maskSettings, settingValuesIn } from "./mask-settings.ts";
+import { flagOfCredential, isCredentialField, maskSettings, settingValuesIn } from "./mask-settings.ts";
 import { maskText, type Span, withoutSpans } from "./mask-text.ts";
 import { leavesOf } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
@@ -158,9 +158,13 @@ export class SecretMask {
 
   #masked(value: unknown, extent: Extent, { keys, earlier }: Place): unknown {
     if (Array.isArray(value))
-      return value.map((item, at) =>
-        this.#masked(item, extent, { keys, earlier: Array.isArray(earlier) ? earlier[at] : undefined }),
-      );
+      return value.map((item, at) => {
+        const before = Array.isArray(earlier) ? earlier : [];
+        const flag = flagOfCredential(value, at);
+        if (flag === undefined) return this.#masked(item, extent, { keys, earlier: before[at] });
+        const was = before.filter((_, index) => flagOfCredential(before, index) === flag);
+        return was.length === 0 || was.includes(item) ? MASK : `${MASK} (changed)`;
+      });
     if (isJsonObject(value)) {
       const isCredential = typeof value.name === "string" && isCredentialName(value.name);
       return Object.fromEntries(
@@ -176,11 +180,11 @@ export class SecretMask {
     if (extent === "all" || isCredentialField(keys, value)) return MASK;
     const matches = this.#wordsIn(value);
     if (matches.length === 0)
-      return maskSettings(value, typeof earlier === "string" ? earlier : "").replace(URL_PASSWORD, MASK);
+      return maskSettings(value, typeof earlier === "string" ? earlier : "").replace(CREDENTIAL_FORM, MASK);
     if (extent === "texts") return MASK;
     // A file with one secret value may have others, which are in no Secret.
     const spans = [...matches, ...credentialSpansIn(value), ...settingValuesIn(value)];
-    return withoutSpans(value, spans).replace(URL_PASSWORD, MASK);
+    return withoutSpans(value, spans).replace(CREDENTIAL_FORM, MASK);
   }
 
   /** Extends each match to whole words, because a password may be the previous one plus a digit. */

@@ -1,7 +1,15 @@
 // Prepares a chart's values for display in command output and on the dashboard.
 
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
-import { fieldOf, formatPath, isCredentialName, isJsonObject, isSecret, leavesOf } from "../../object/index.ts";
+import {
+  fieldOf,
+  formatPath,
+  isCredentialName,
+  isJsonObject,
+  isSecret,
+  leavesOf,
+  SecretMask,
+} from "../../object/index.ts";
 import { confidentialValues } from "../sops/confidential-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
 import { sourcedValues } from "./value-sources.ts";
@@ -55,11 +63,14 @@ export function shownValues(
     if (value === null || value === "" || typeof value === "boolean") return value;
     return isSensitive || isRevealing(String(value)) ? MASK : value;
   };
-  return sourcedValues(found).map(({ keys, value, source, isConfidential }) => ({
+  // Finds the credentials inside arguments and files.
+  const byForm = new SecretMask(() => []);
+  const shown = sourcedValues(found).map(({ keys, value, source, isConfidential }) => ({
     path: formatPath(keys),
     value: isConfidential ? MASK : masked(value, keys.some(isCredentialName)),
     source,
   }));
+  return shown.map((each) => ({ ...each, value: byForm.changes([{ path: each.path, after: each.value }])[0]?.after }));
 }
 
 /** A Secret's values, both encoded and decoded, because a chart value may already be in base64. */
