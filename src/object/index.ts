@@ -84,13 +84,14 @@ export {
   mistypedMarks,
   protectionKeys,
 } from "./marks.ts";
-export { isCredentialName, onlyEndsLikeCredential } from "./mask-names.ts";
+export { CREDENTIAL_WORDS, isCredentialName, onlyEndsLikeCredential } from "./mask-names.ts";
 export {
   isSecret,
   /** @internal For tests. */
   maskSecret,
   maskSecretPair,
 } from "./mask-secret.ts";
+export { hasCredentialForm } from "./mask-secret-texts.ts";
 export { formsOf, maskedValuesOf, maskText } from "./mask-text.ts";
 export { SecretMask } from "./mask-values.ts";
 export type { Leaf } from "./masked-fields.ts";
