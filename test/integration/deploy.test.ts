@@ -382,6 +382,19 @@ describeWithControlPlane("deploy on an API server", (plane) => {
     },
   );
 
+  it.skipIf(helm.kind === "missing")("puts no unencrypted Secret into a ConfigMap", () => {
+    const secret = (password: string): object => ({ kind: "Secret", stringData: { password } });
+    const rendering = (field: string, content: unknown) => () =>
+      template("charts/keelson", "ops", `--set-json=${field}=${JSON.stringify({ "s.yaml": content })}`);
+    const json = JSON.stringify;
+
+    expect(rendering("addons", "kind: ConfigMap\n---\nkind: Secret\ndata: {a: YQ==}\n")).toThrow();
+    expect(rendering("addons", `{"kind":"ConfigMap"}\n${json({ kind: "List", items: [secret("a")] })}`)).toThrow();
+    expect(rendering("overrides", secret("a"))).toThrow();
+    expect(rendering("addons", json(secret("ENC[AES256_GCM,data:a]")))()).toContain("ENC[");
+    expect(rendering("addons", "# empty\n---\nkind: Role\nspec: {ref: {kind: Secret}}\n")()).toContain("Role");
+  });
+
   it.skipIf(helm.kind === "missing")("takes a cloud identity and a credential helper", async () => {
     const securityContext = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
     const [volume, mount] = [

@@ -25,7 +25,7 @@ leaderElect: lease
 args: []
 env: []
 # -- The add-ons, as a map from file name to manifest. The chart stores them in the ConfigMap named by `addonsConfigMap`.
-# If the map is empty, create that ConfigMap yourself.
+# If the map is empty, create that ConfigMap yourself. Secrets must be encrypted with SOPS.
 addons: {}
 addonsConfigMap: keelson-addons
 # -- Read the add-ons from Git instead of `addonsConfigMap` (docs/reference/git.md). Requires the image keelson-sops.

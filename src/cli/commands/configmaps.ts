@@ -9,7 +9,7 @@ export const configmapsCommand: Command = {
   group: "keep",
   summary: "print a directory as the ConfigMaps that a Deployment mounts",
   description:
-    "Prints a directory as the eight ConfigMaps that deploy/base and the chart mount. Always apply all eight, with --server-side. A directory with packages, dependencies or large files becomes a compressed bundle of up to 7.2 MB, which the daemon reads as the original files and folders.",
+    "Prints a directory as the eight ConfigMaps that deploy/base and the chart mount. Always apply all eight, with --server-side. A directory with packages, dependencies or large files becomes a compressed bundle of up to 7.2 MB, which the daemon reads as the original files and folders. Secrets must be encrypted with SOPS.",
   operands: [{ name: "DIR", help: "directory of manifests", required: true }],
   options: [
     {
@@ -33,7 +33,7 @@ export const configmapsCommand: Command = {
       does: "update the add-ons of the Keelson Deployment",
     },
   ],
-  exitCodes: [{ code: EXIT.user, meaning: "the manifests do not fit, or cannot be read" }],
+  exitCodes: [{ code: EXIT.user, meaning: "the manifests do not fit, cannot be read, or have an unencrypted Secret" }],
   async run({ host, operands, options }) {
     const { operations } = await host.loadBackend();
     const [directory] = operands;

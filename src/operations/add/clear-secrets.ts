@@ -9,7 +9,8 @@ const NO_SECRET = /^ENC\[|\{\{|\$\{\w[^}]*\}|^<[^<>]+>$|^op:\/\/|^ref\+|^\s*$/;
 
 /** Describes the first secret in clear text of a manifest, patch or kustomization. */
 export function describeClearSecret(bytes: Uint8Array): string | undefined {
-  if (!/secret/i.test(Buffer.from(bytes).toString("latin1"))) return undefined;
+  // UTF-16 has a zero byte beside each letter.
+  if (!/secret/i.test(Buffer.from(bytes).toString("latin1").replaceAll("\0", ""))) return undefined;
   return documentsOf(bytes).flatMap(secretsIn)[0];
 }
 

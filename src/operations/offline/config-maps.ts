@@ -3,6 +3,7 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { KubeObject } from "../../object/index.ts";
 import type { DirectoryFile } from "../../source/index.ts";
 import { IGNORE_FILE, originKey, packBundle, partName, readDirectory } from "../../source/index.ts";
+import { rejectUnencryptedSecrets } from "./unencrypted-secrets.ts";
 
 /** The maximum bytes of data to put in one ConfigMap. The API server's limit is 1 MiB including metadata. */
 const BUDGET = 900_000;
@@ -27,10 +28,19 @@ export interface ConfigMapNames {
  * Otherwise all files are packed into one compressed "bundle". A Keelson release that does not support bundles sees an
  * empty directory, and prunes nothing.
  *
- * @throws KeelsonError `Refused` if the directory does not fit, `Unreadable` if a file cannot be read
+ * @throws KeelsonError `Refused` if the directory does not fit or has an unencrypted Secret, `Unreadable` if a file cannot be read
  */
-export function configMaps(directory: string, { name, namespace, isBundle }: ConfigMapNames): readonly KubeObject[] {
-  const { files, hasPackages, hasEnvironments } = readDirectory(directory);
+export function configMaps(directory: string, names: ConfigMapNames): readonly KubeObject[] {
+  const content = readDirectory(directory);
+  rejectUnencryptedSecrets(content.files);
+  return packConfigMaps(content, names);
+}
+
+/** Like {@link configMaps}, but accepts any content. The result is for comparisons, and must not be printed. */
+export function packConfigMaps(
+  { files, hasPackages, hasEnvironments }: ReturnType<typeof readDirectory>,
+  { name, namespace, isBundle }: ConfigMapNames,
+): readonly KubeObject[] {
   const needsFolders = hasPackages || hasEnvironments || files.some(refersToAddons) || files.some(isIgnoreFile);
   const contents = (isBundle || needsFolders ? undefined : asText(files)) ?? asBundle(files);
   const key = originKey(namespace, name);

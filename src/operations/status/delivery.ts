@@ -6,8 +6,8 @@ import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { KubeReader } from "../../kube/index.ts";
 import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
-import { digestOfDirectory, digestOfVolume } from "../../source/index.ts";
-import { configMapNames, configMaps } from "../offline/config-maps.ts";
+import { digestOfDirectory, digestOfVolume, readDirectory } from "../../source/index.ts";
+import { configMapNames, packConfigMaps } from "../offline/config-maps.ts";
 
 /** The result of comparing the daemon's status with the user's latest files. Empty if they match. */
 export interface Delivery {
@@ -69,7 +69,11 @@ async function lackOfDirectory(
  */
 async function digestAsConfigMaps(directory: string, scope: Scope, signal: AbortSignal): Promise<string | undefined> {
   try {
-    return await digestOfVolume(keysOf(configMaps(directory, { namespace: "any", name: "any" })), scope, signal);
+    return await digestOfVolume(
+      keysOf(packConfigMaps(readDirectory(directory), { namespace: "any", name: "any" })),
+      scope,
+      signal,
+    );
   } catch (error) {
     if (isKeelsonError(error, "Refused", "Unreadable")) return undefined;
     throw error;

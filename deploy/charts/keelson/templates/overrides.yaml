@@ -10,6 +10,8 @@ data:
   # Lets `keelson wait` find this ConfigMap.
   {{ printf "%s.%s.keelson-configmaps" $.Release.Namespace (include "keelson.overrides" $) | quote }}: ""
   {{- range $file, $text := . }}
-  {{ $file | quote }}: {{ kindIs "string" $text | ternary $text (toYaml $text) | quote }}
+  {{- $text = kindIs "string" $text | ternary $text (toYaml $text) }}
+  {{- include "keelson.rejectSecrets" (dict "name" (print "overrides." $file) "text" $text) }}
+  {{ $file | quote }}: {{ $text | quote }}
   {{- end }}
 {{- end }}
