@@ -9,7 +9,7 @@ import {
 } from "../object/index.ts";
 import type { SetIdentity } from "./set.ts";
 
-/** Maximum size of a patch. The patch is stored in the status ConfigMap, which has a size limit. */
+/** Maximum size of a patch. All patches are stored in one Secret, which has a size limit. */
 const MAX_BYTES = 16_384;
 
 interface PatchContext {

@@ -2,6 +2,7 @@ import { type DriftedField, type FieldOwner, holdsData, type ObjectRef } from ".
 import type { DesiredObject } from "./desired.ts";
 import type { LiveRecord } from "./live/record.ts";
 import type { Finding } from "./prune/finding.ts";
+import { HIDDEN } from "./reported-drift.ts";
 
 /** The reason for a step, in structured form. {@link describeReason} formats it as text. */
 export type Reason =
@@ -267,7 +268,9 @@ function describeField(field: DriftedField): string {
   const by = field.owner?.manager === undefined ? "" : ` by ${describeOwner(field.owner)}`;
   switch (field.kind) {
     case "changed":
-      return `${field.path} ${short(field.desired)}→${short(field.live)}${by}`;
+      return field.live === HIDDEN
+        ? `${field.path} changed${by}`
+        : `${field.path} ${short(field.desired)}→${short(field.live)}${by}`;
     case "removed":
       return `${field.path} removed${by}`;
     case "reordered":

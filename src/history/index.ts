@@ -54,6 +54,7 @@ export {
 export { diffRevisions, maskOfRevisions, type RevisionChange } from "./revision-diff.ts";
 export {
   chunkName,
+  DASHBOARD_KEYS_NAME,
   failuresName,
   IMPORTED_ANNOTATION,
   overridesName,
@@ -62,6 +63,7 @@ export {
   type PackRef,
   packedValueOf,
   packSelector,
+  revertedName,
   revisionSelector,
   SECRETS,
 } from "./revision-secrets.ts";

@@ -67,6 +67,14 @@ export function failuresName(set: string): string {
   return prefix("keelson-failures", set);
 }
 
+/** Name of the Secret with the manual changes that Keelson has reverted. */
+export function revertedName(set: string): string {
+  return prefix("keelson-reverted", set);
+}
+
+/** Name of the Secret with the digests of the dashboard's keys. All sets share it. */
+export const DASHBOARD_KEYS_NAME = "keelson-dashboard-keys";
+
 /** The name of the Secret that stores one chunk of the compressed data named `pack`. */
 export function chunkName(set: string, pack: string, chunk: number): string {
   return `${prefix("keelson-objects", set)}.${pack}.${chunk}`;

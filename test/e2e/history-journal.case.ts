@@ -38,13 +38,13 @@ export function journalCases(
     expect((await about("a")).map(({ action, result, cause }) => `${action} ${result}: ${cause}`)).toEqual([
       "create created: not in the cluster",
       "apply configured: file a.yaml:1 changed",
-      expect.stringMatching(/^apply configured: drift: data\.a 2→9 by kubectl-patch at \d{4}-.*Z$/),
+      expect.stringMatching(/^apply configured: drift: data\.a changed by kubectl-patch at \d{4}-.*Z$/),
       "create created: deleted",
       "delete deleted: removed from the directory",
     ]);
     expect((await about("a")).slice(1, 3).map(({ fields }) => fields)).toMatchObject([
       [{ path: "data.a", before: "1", after: "2" }],
-      [{ path: "data.a", before: "9", after: "2", by: { manager: "kubectl-patch", operation: "Update" } }],
+      [{ path: "data.a", before: "***", after: "2", by: { manager: "kubectl-patch", operation: "Update" } }],
     ]);
     expect((await about("old"))[0]?.cause).toMatch(/^takeover: /);
     expect((await about("bad"))[0]).toMatchObject({ action: "create", result: "failed", error: { code: "Invalid" } });

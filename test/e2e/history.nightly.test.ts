@@ -236,7 +236,7 @@ describeWithControlPlane(
       expect(reported.objects.map(({ object, state, message }) => `${object.name} ${state} ${message}`).sort()).toEqual(
         [
           expect.stringMatching(
-            /-a paused paused until .*; skipped apply: drift: data\.a 1→by hand by kubectl-patch at /,
+            /-a paused paused until .*; skipped apply: drift: data\.a changed by kubectl-patch at /,
           ),
           expect.stringMatching(/-f paused paused until .*; skipped create: was deleted/),
         ],

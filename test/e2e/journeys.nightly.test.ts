@@ -46,7 +46,7 @@ describeWithControlPlane(
       });
       expect(service.output()).toContain("this is the only control-plane node: running without leader election");
       await fixture.kubectl("patch", "configmap", "greeting", "--type=merge", "-p", '{"data":{"key":"bye"}}');
-      await eventually("the drift is reverted", () => service.output().includes("drift: data.key hello→bye"));
+      await eventually("the drift is reverted", () => service.output().includes("drift: data.key changed"));
       expect(fixture.keelson("wait", "--set", "k3s", "--timeout", "30s").code).toBe(0);
     });
 

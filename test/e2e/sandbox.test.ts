@@ -232,9 +232,7 @@ describe("keelson demo", () => {
 
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
     const manager = "somebody";
-    expect(stdout).toMatch(
-      new RegExp(`data\\.text Welcome aboard→Out of order by ${manager} at \\S+ file=banner\\.yaml`),
-    );
+    expect(stdout).toMatch(new RegExp(`data\\.text changed by ${manager} at \\S+ file=banner\\.yaml`));
     expect(stdout).toMatch(/Deployment intranet\/web created: was deleted/);
     expect(stdout).toMatch(/"language":"de"/);
     expect(stdout).toMatch(/The prune of ConfigMap intranet\/banner is held/);

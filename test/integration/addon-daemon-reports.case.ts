@@ -42,7 +42,7 @@ export function reportCases(
     await eventually("the prune is logged", () => daemon.log.some((line) => line.includes("deleted")));
 
     expect(daemon.log.slice(quiet)).toEqual([
-      expect.stringMatching(/^INFO: == ConfigMap default\/log-a configured: drift: data\.a 1→9 by kubectl-edit/),
+      expect.stringMatching(/^INFO: == ConfigMap default\/log-a configured: drift: data\.a changed by kubectl-edit/),
       expect.stringMatching(/^INFO: == ConfigMap default\/log-b deleted: removed from the directory/),
     ]);
   });
@@ -116,7 +116,7 @@ export function reportCases(
     await eventually("an Event reports the repair", async () => {
       const event = (await eventsAbout("ev-ok")).find(({ reason }) => reason === "DriftReverted");
       expect(event).toMatchObject({ type: "Normal" });
-      expect(event?.message).toMatch(/data\.a 1→9 by kubectl-edit/);
+      expect(event?.message).toMatch(/data\.a changed by kubectl-edit/);
       return true;
     });
     expect(daemon.log.filter((line) => line.startsWith("ERR:"))).toHaveLength(2);

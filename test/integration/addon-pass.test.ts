@@ -151,7 +151,7 @@ describeWithApiServer(
         `${action} ${of.kind}/${of.name}: ${reason.replace(/ at \d{4}-[^,]*Z/, "")}`;
       expect(planned.steps.map(bare)).toEqual([
         "ensure ConfigMap/same-c: not in the cluster",
-        "apply ConfigMap/same-a: drift: data.a 1→9 by kubectl-edit",
+        "apply ConfigMap/same-a: drift: data.a changed by kubectl-edit",
         "create Deployment/same: not in the cluster",
         "delete ConfigMap/same-b: removed from the directory",
         "delete Service/same: removed from the directory",

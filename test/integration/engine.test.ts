@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
-import { Engine, type EngineState } from "../../src/engine/index.ts";
+import { Engine, type EngineState, HeldChange } from "../../src/engine/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   Admin,
@@ -45,6 +45,50 @@ describeWithControlPlane(
 
     const requestCount = async (): Promise<number> => (await plane().requests({ user: "keelson" })).length;
 
+    const policy = (name: string, spec: object) =>
+      object("networking.k8s.io/v1", "NetworkPolicy", name, { spec: { podSelector: {}, ...spec } });
+
+    it.each([
+      ["empty", "ingress", { policyTypes: ["Ingress"], ingress: [] }],
+      ["absent", "egress", { policyTypes: ["Ingress", "Egress"] }],
+      ["default", "ingress", {}],
+    ])("removes a rule from a NetworkPolicy that denies all: %s %s", async (name, direction, spec) => {
+      const deny = reconciled(policy(`deny-${name}`, spec));
+      const daemon = await startEngine(plane(), { set: `deny-${name}` });
+      await daemon.declare(deny);
+      await daemon.converged();
+
+      await admin.patch(pathOf(deny), { spec: { [direction]: [{}] } });
+
+      await eventually("the rule is gone", async () => (await admin.find(pathOf(deny))).spec[direction] === undefined);
+      await daemon.converged();
+      await daemon.stop();
+      const since = await requestCount();
+      const restarted = await startEngine(plane(), { set: `deny-${name}` });
+      await restarted.declare(deny);
+      await restarted.converged();
+      await restarted.stop();
+      expect(await writesSince(since)).toEqual([]);
+    });
+
+    it("keeps the rules of a NetworkPolicy that it adopts until they are confirmed", async () => {
+      const deny = reconciled(policy("deny-adopted", { policyTypes: ["Ingress"], ingress: [] }));
+      await admin.create(
+        "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies",
+        policy("deny-adopted", { ingress: [{}] }),
+      );
+      const daemon = await startEngine(plane(), { set: "deny-adopted" });
+
+      await daemon.declare(deny);
+
+      const held = await eventually("it is held", () =>
+        daemon.changes.find(({ error }) => error instanceof HeldChange),
+      );
+      expect(held.error?.message).toMatch(/spec.ingress has rules .* keelson prune --confirm/);
+      expect((await admin.find(pathOf(deny))).spec.ingress).toEqual([{}]);
+      await daemon.stop();
+    });
+
     it("creates, repairs, re-creates and prunes", async () => {
       const a = reconciled(configMap("e-a", { v: "1" }));
       const b = reconciled(configMap("e-b", { v: "1" }));
@@ -57,7 +101,7 @@ describeWithControlPlane(
       await admin.patch(pathOf(a), { data: { v: "9" } });
       await eventually("the edit is reverted", async () => (await admin.find(pathOf(a))).data.v === "1");
       await eventually("the drift is explained", () =>
-        daemon.changes.some(({ reason }) => reason.includes("data.v 1→9 by kubectl-edit")),
+        daemon.changes.some(({ reason }) => reason.includes("data.v changed by kubectl-edit")),
       );
       await admin.delete(pathOf(a));
       await admin.delete(pathOf(keep));
@@ -192,7 +236,7 @@ describeWithControlPlane(
       await plane().kubectl("replace", "--field-manager=kubeadm", "-f", "-", { input: JSON.stringify(theirs) });
 
       const { remarks } = await eventually("it is reverted", () => daemon.changes[1]);
-      expect(remarks.join()).toMatch(/^drift: data\.b ours→theirs by kubeadm at \S+, data\.a removed$/);
+      expect(remarks.join()).toMatch(/^drift: data\.b changed by kubeadm at \S+, data\.a removed$/);
       expect(await dataOf("r-a")).toEqual({ a: "ours", b: "ours" });
     });
 

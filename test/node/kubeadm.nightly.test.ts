@@ -187,7 +187,7 @@ describeWithNodes("a cluster with kubeadm's own add-ons", { forKubeadm: 1 }, (cl
 
     await admin.sh("kubeadm init phase addon coredns --config kubeadm.yaml");
 
-    await eventually("it is logged", async () => /limits\.memory 200Mi→170Mi by kubeadm/.test(await log()), SLOW);
+    await eventually("it is logged", async () => /limits\.memory changed by kubeadm/.test(await log()), SLOW);
   });
 
   it("is rescued from the node while Keelson does not run", async () => {

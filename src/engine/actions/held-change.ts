@@ -10,9 +10,11 @@ import { identityFor } from "../set.ts";
 import type { Step } from "../step.ts";
 import { droppedValues } from "./dropped-values.ts";
 import { orphansDependents } from "./recreate.ts";
+import { undeclaredRules } from "./undeclared-rules.ts";
 
 /**
- * The error for an apply that would drop values from users' custom resources, or recreate an owner of claims. Like a deletion
+ * The error for an apply that would drop values from users' custom resources or rules from a
+ * NetworkPolicy, or recreate an owner of claims. Like a deletion
  * of that data, the apply needs a confirmation.
  */
 export class HeldChange extends KeelsonError {
@@ -23,12 +25,16 @@ export class HeldChange extends KeelsonError {
   /** The add-on that declares the object. */
   readonly addon: string;
 
-  constructor({ desired, live }: { readonly desired: DesiredObject; readonly live?: LiveRecord }, loss: string) {
+  constructor(
+    { desired, live }: { readonly desired: DesiredObject; readonly live?: LiveRecord },
+    loss: string,
+    remedy = "revert the file",
+  ) {
     const digest = digestOf([live?.uid ?? "", desired.digest, loss]);
     const object = describeRef(desired.ref);
     super(
       "Refused",
-      `${object}: change held: ${loss}; revert the file, or accept the loss with keelson prune --confirm ${digest}`,
+      `${object}: change held: ${loss}; ${remedy}, or accept the loss with keelson prune --confirm ${digest}`,
       { object },
     );
     this.digest = digest;
@@ -37,14 +43,17 @@ export class HeldChange extends KeelsonError {
   }
 }
 
-/** Returns a {@link HeldChange} if the step would lose data. Makes no request unless the step changes a CRD. */
+/** Returns a {@link HeldChange} if the step would lose data. Makes no request unless the step changes a CRD or a NetworkPolicy. */
 export async function heldChangeOf(
   cluster: Pick<Cluster, "client" | "identity">,
   step: Step,
   signal: AbortSignal,
 ): Promise<HeldChange | undefined> {
-  if (step.kind !== "apply") return undefined;
+  if (step.kind !== "apply" && step.kind !== "create") return undefined;
   const identity = identityFor(cluster.identity, step.desired.manifest.package !== undefined);
+  const rules = await undeclaredRules({ client: cluster.client, identity }, step, signal);
+  if (rules !== undefined) return new HeldChange({ desired: step.desired }, rules, "declare them in the file");
+  if (step.kind !== "apply") return undefined;
   const loss = await droppedValues({ client: cluster.client, identity }, step, signal);
   return loss === undefined ? undefined : new HeldChange(step, loss);
 }

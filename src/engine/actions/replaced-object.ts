@@ -2,6 +2,7 @@ import { isKeelsonError } from "../../errors/index.ts";
 import { explainDrift, type KubeObject } from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
+import { reportedDrift } from "../reported-drift.ts";
 import { describeDrift } from "../step.ts";
 
 /**
@@ -22,7 +23,7 @@ export async function driftOfReplaced(
     );
     // Fields with a known manager come first, because the description is cut after a few.
     const named = fields.toSorted((a, b) => Number(a.owner === undefined) - Number(b.owner === undefined));
-    return fields.length === 0 ? [] : [`drift: ${describeDrift(named)}`];
+    return fields.length === 0 ? [] : [`drift: ${describeDrift(reportedDrift(named))}`];
   } catch (error) {
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound", "Forbidden")) throw error;
     return [];

@@ -11,6 +11,7 @@ import {
   explainDrift,
   HOOK_MANAGER,
   isPruneDisabled,
+  KEELSON_PREFIX,
   type KubeObject,
   keepersOf,
   LAST_APPLIED_ANNOTATION,
@@ -33,10 +34,12 @@ import {
 import { paceOf, podCounts, readinessOf, rolloutProgress } from "../../readiness/index.ts";
 import { staysHeadless } from "../actions/headless.ts";
 import { hasInstaller, needsTakeover } from "../actions/takeover.ts";
+import { openedDirections, withDenials, withDroppedLists, withoutDenials } from "../denied-directions.ts";
 import type { DesiredObject } from "../desired.ts";
 import { placeMark, treeOnto, withBareDigest } from "../desired-tree.ts";
 import { driftPatch } from "../drift-patch.ts";
 import { isMissingHelmMark } from "../helm-marks.ts";
+import { reportedDrift } from "../reported-drift.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
 import { mayYield, reclaimsSelector, yieldsFields } from "../yielded-fields.ts";
@@ -66,19 +69,18 @@ const NO_DRIFT: readonly DriftedField[] = [];
  * Reduces a live object to its {@link LiveRecord}. This runs for every watch event, so it skips parsing the manifest if the
  * object is unchanged since our last apply (the baseline).
  */
-export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
-  const of = given.desired?.mode === "Reconcile" ? given.desired.manifest.package : packageOf(object, given.identity);
-  const context = { ...given, identity: identityFor(given.identity, of !== undefined) };
+export function observe(stored: KubeObject, given: ObserveContext): LiveRecord {
+  const object = withDroppedLists(stored);
+  const context = { ...given, identity: identityOf(object, given) };
   const { identity, desired, baseline } = context;
   const entry = entryOf(object, identity.manager, "Apply");
   // An object that is moving into or out of a package still has the entry of the other field manager. That proves ownership
   // too. The record is not built again if the object stops being desired before the move is applied.
   const record = notCompared(object, entry ?? entryAsApplied(object, given.identity), context);
   if (desired === undefined || desired.mode !== "Reconcile" || context.isPartial === true) return record;
-  const expected = (): KubeObject => {
-    const tree = treeOnto(object, desired, { identity, isAdopted: record.isAdopted });
-    return record.hasBareDigest === true ? withBareDigest(tree, desired) : tree;
-  };
+  const expected = (): KubeObject => expectedTree(object, record, { desired, identity });
+  if (openedDirections(object, desired).length > 0)
+    return Object.assign(record, openedPolicy(object, withDenials(expected(), desired), { ...context, desired }));
   if (baseline === undefined || baseline.digest !== desired.digest) {
     const tree = expected();
     return Object.assign(
@@ -113,11 +115,44 @@ export function observe(object: KubeObject, given: ObserveContext): LiveRecord {
   }
   // Compute the details of the drift lazily. Computing them now would double this function's run time, and delay the apply
   // that reverts the drift.
-  fillSoon(record, "drift", () => explainDrift(object, expected(), identity.manager, context.mask));
+  const drift = (): readonly DriftedField[] => explainDrift(object, expected(), identity.manager, context.mask);
+  fillSoon(record, "drift", () => reportedDrift(drift()));
   fillSoon(record, "driftPatch", () =>
-    driftPatch(object, record.drift, { manifest: desired.manifest, identity, mask: context.mask }),
+    driftPatch(object, drift(), { manifest: desired.manifest, identity, mask: context.mask }),
   );
   return record;
+}
+
+function identityOf(object: KubeObject, { desired, identity }: ObserveContext): ObjectIdentity {
+  const of = desired?.mode === "Reconcile" ? desired.manifest.package : packageOf(object, identity);
+  return identityFor(identity, of !== undefined);
+}
+
+/** What the live object must contain. It omits marks that are not worth a write of their own. */
+function expectedTree(
+  object: KubeObject,
+  { isAdopted, hasBareDigest }: LiveRecord,
+  { desired, identity }: { readonly desired: DesiredObject; readonly identity: SetIdentity },
+): KubeObject {
+  const tree = withoutDenials(treeOnto(object, desired, { identity, isAdopted }), desired, object);
+  return hasBareDigest === true ? withBareDigest(tree, desired) : tree;
+}
+
+/** Compares a NetworkPolicy that has rules in a denied direction. The fields that we own do not show those rules. */
+function openedPolicy(
+  object: KubeObject,
+  tree: KubeObject,
+  { identity, mask, desired, baseline }: ObserveContext & { readonly desired: DesiredObject },
+): Partial<LiveRecord> {
+  const drift = explainDrift(object, tree, identity.manager, mask).filter(
+    ({ kind, path }) => kind === "changed" || !path.includes(KEELSON_PREFIX),
+  );
+  return {
+    valueHash: "opened",
+    wasOpened: baseline?.digest === desired.digest && baseline.uid === object.metadata.uid,
+    drift: reportedDrift(drift),
+    driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity, mask }),
+  };
 }
 
 /** Our Apply entry, under the field manager that fits the live object instead of its manifest. */
@@ -161,7 +196,7 @@ function compareWithText(
 ): Partial<LiveRecord> {
   const { object, entry, tree, desired, identity, mask } = against;
   const fieldsV1 = entry?.fieldsV1;
-  if (fieldsV1 === undefined) return { drift: explainDrift(object, tree, identity.manager, mask) };
+  if (fieldsV1 === undefined) return { drift: reportedDrift(explainDrift(object, tree, identity.manager, mask)) };
   const emptyLeaves = emptyLeavesOf(tree, { live: object, fieldsV1 });
   const hashes = ownedRecord(object, entry, emptyLeaves);
   const isApplied =
@@ -175,7 +210,7 @@ function compareWithText(
     (field) => desired.manifest.package === undefined || !isMissingHelmMark(field, identity.manager),
   );
   const fingerprint = isApplied ? detach(digestOf([record.uid, hashes, tree]).slice(-16)) : undefined;
-  const compared = { ...hashes, emptyLeaves, holdsDesired, drift, fingerprint };
+  const compared = { ...hashes, emptyLeaves, holdsDesired, drift: reportedDrift(drift), fingerprint };
   if (drift.length === 0 || record.applied !== desired.digest) return compared;
   return { ...compared, driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity, mask }) };
 }

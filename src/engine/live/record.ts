@@ -127,10 +127,12 @@ export interface LiveRecord {
   readonly holdsDesired: boolean;
   /** The digest of the manifest that the object was compared with. */
   readonly comparedWith?: Digest | undefined;
-  /** The drifted fields and their managers. Only computed if the object differs from the result of our last apply. */
+  /** The drifted fields and their managers; see `reportedDrift`. Only computed if the object differs from the result of our last apply. */
   readonly drift: readonly DriftedField[];
-  /** A patch, as JSON, that a user can add as an override to keep the drifted values. See `driftPatch`. */
+  /** A patch, as JSON, that a user can add as an override to keep the drifted values. No report may contain it. */
   readonly driftPatch?: string | undefined;
+  /** Set for a NetworkPolicy that got rules after it was in sync: see `denied-directions.ts`. */
+  readonly wasOpened?: boolean;
   /** Why the object's readiness is not `Current`. Undefined if it is `Current`, or if the reason is unknown. */
   readonly unready: string | undefined;
   /** A number that grows as a rollout advances; see `rolloutProgress`. Set only while readiness is not `Current`. */

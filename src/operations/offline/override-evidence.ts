@@ -5,6 +5,7 @@ import {
   namesOf,
   pausedUntil,
   type RevertedDrift,
+  readReverted,
   SYSTEM_NAMESPACE,
 } from "../../controllers/addon/index.ts";
 import { identityFor } from "../../engine/index.ts";
@@ -58,7 +59,8 @@ export async function readEvidence(ports: HistoryPorts, text: string): Promise<E
   const { manager } = identityFor(addonIdentity(namesOf(set)), labels?.[PACKAGE_LABEL] !== undefined);
   const digest = annotations?.[APPLIED_ANNOTATION]?.split("@")[0];
   const records = await revertedAfter(ports, entryOf(found, manager, "Apply")?.time);
-  const reverted = records.find((each) => refKey(each.object) === refKey(ref) && each.digest === digest);
+  const listed = records.find((each) => refKey(each.object) === refKey(ref) && each.digest === digest);
+  const reverted = listed && (await withPatch(ports, listed));
   const declared = await appliedManifest(ports, ref, digest);
   if (declared instanceof KeelsonError) return { ref, live: found, manager, declared, reverted, isPaused: false };
 
@@ -69,6 +71,15 @@ export async function readEvidence(ports: HistoryPorts, text: string): Promise<E
   const { pauses } = await controlOf(ports);
   const until = pausedUntil(pauses)?.(ref, manifest.origin.file, { addon: addonOf(manifest), digest });
   return { ref, live, manager, declared, reverted, isPaused: (until ?? 0) > systemClock.now() };
+}
+
+/** Completes a change that the status lists with its values, if they are stored and the user may read them. */
+async function withPatch(ports: HistoryPorts, listed: RevertedDrift): Promise<RevertedDrift> {
+  const stored = await readReverted(ports).catch((error: unknown) => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    return [];
+  });
+  return stored.find(({ object, at }) => at === listed.at && refKey(object) === refKey(listed.object)) ?? listed;
 }
 
 async function resolve(ports: HistoryPorts, text: string): Promise<NamedObject> {

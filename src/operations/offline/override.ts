@@ -79,7 +79,7 @@ function manualChange(evidence: Evidence, named: readonly string[]): ManualChang
   let patch = current;
   const isCurrent = isEmpty(current) ? isPaused && replicas !== undefined : isPaused || drift.length > 0;
   if (reverted !== undefined && !isCurrent) {
-    // Keelson has reverted the manual change, so rebuild the change from the status. Then merge in the manual changes that
+    // Keelson has reverted the manual change, so rebuild the change from its record. Then merge in the manual changes that
     // are still on the live object. These can be added fields, which Keelson does not revert, or edits made after the
     // revert.
     const earlier = revertedChange(reverted);
@@ -99,7 +99,7 @@ function revertedChange({ object, at, apiVersion, patch }: RevertedDrift): Manua
     return { apiVersion, patch: parsed, notes: [`this is the change that was reverted at ${at}`] };
   throw notFound(
     object,
-    `a change was reverted at ${at}, but Secrets and changes over 16 KiB are not recorded: run keelson pause, repeat the change and try again`,
+    `a change was reverted at ${at}, but Secrets and changes over 16 KiB are not recorded, and the others need permission to read Secrets in keelson-system: run keelson pause, repeat the change and try again`,
   );
 }
 

@@ -92,7 +92,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
       ({ regarding, reason }) => regarding.name === "ev-a" && reason === "DriftReverted",
     );
     expect(drift).toHaveLength(1);
-    expect(drift[0]?.note).toMatch(/data\.key two→round-1 by rival at 20\d\d-.*Z$/);
+    expect(drift[0]?.note).toMatch(/data\.key changed by rival at 20\d\d-.*Z$/);
     await eventually("the status reports the conflict", () => {
       const { objects } = JSON.parse(keelson("status", "--set", "events", "-o", "json").out);
       const state = objects.find(({ object }: { object: { name: string } }) => object.name === "ev-a");

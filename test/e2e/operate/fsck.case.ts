@@ -32,7 +32,7 @@ export function fsckCases({ directory, apply, inSet, kubectl }: Fixture): void {
 
     expect(code).toBe(0);
     expect(out).toContain("Declared:  a.yaml:1, Reconcile");
-    expect(out).toMatch(/Action: +apply: drift: data\.key one→two by an-editor/);
+    expect(out).toMatch(/Action: +apply: drift: data\.key changed by an-editor/);
     expect(out).toMatch(/Ours \(keelson\.explain, Apply.*\n {2}metadata\.annotations/);
     expect(out).toMatch(/an-editor \(Update, .*\n {2}data\.key\n {2}data\.theirs/);
     expect(json).toMatchObject({ mode: "Reconcile", decision: "nothing: it is in sync", diff: [] });

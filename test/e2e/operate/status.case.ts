@@ -60,7 +60,7 @@ export function statusCases({ directory, daemon, keelson, start, kubectl }: Fixt
     );
     await kubectl("patch", "cm", "status-a", "--type=merge", "-p", '{"data":{"key":"nine"}}');
     await eventually("the drift is reported", () =>
-      /ConfigMap default\/status-a configured: drift: data\.key one→nine by kubectl-patch/.test(watching.output()),
+      /ConfigMap default\/status-a configured: drift: data\.key changed by kubectl-patch/.test(watching.output()),
     );
     expect(watching.output()).not.toContain("\u001b");
     watching.child.kill("SIGINT");

@@ -99,7 +99,7 @@ export function waitingCases({ directory, daemon, keelson, inSet, apply, start, 
 
     await eventually("the drift is reported", () => statusOf("still").phase === "paused");
     expect(statusOf("still").addons).toMatchObject([{ objects: 1, converged: 0 }]);
-    expect(inSet("still", "plan", path).out).toMatch(/ConfigMap default\/still +paused until .*one→two/);
+    expect(inSet("still", "plan", path).out).toMatch(/ConfigMap default\/still +paused until .*data\.key changed/);
     running.child.kill("SIGTERM");
     await running.ended;
     expect(apply("still", path).out).toMatch(/ConfigMap default\/still +paused until/);

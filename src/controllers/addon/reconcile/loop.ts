@@ -419,8 +419,16 @@ export class AddonLoop {
     };
     const report = (options?: Pick<StatusInput, "isUrgentOnly">): StatusReport => this.status(options);
     const onReport = (each: StatusReport): void => listener.onReport?.(each);
+    const reverted = {
+      set: this.#options.set,
+      patches: () => this.#memory.patches,
+      onError: ({ message: error }: KeelsonError): void => {
+        const message = "cannot store reverted changes for keelson override: {error}";
+        changeLog.report({ key: "reverted", level: "warn", message, fields: { error } });
+      },
+    };
     return new StatusWriter(
-      { clock, names, intervalMs, report, state: () => this.parts.saved, onReport, onError },
+      { clock, names, reverted, intervalMs, report, state: () => this.parts.saved, onReport, onError },
       stored,
     );
   }

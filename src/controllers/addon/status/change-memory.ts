@@ -56,8 +56,14 @@ export class ChangeMemory {
 
   /** The latest changes across all files. */
   get all(): Noted & Pick<StatusReport, "reverted" | "recent"> {
-    const [reverted, recent] = [this.#reverted, this.#recent];
+    const reverted = this.#reverted.map(({ patch: _, ...record }) => record);
+    const recent = this.#recent;
     return { ...this.#all, ...(reverted.length > 0 && { reverted }), ...(recent.length > 0 && { recent }) };
+  }
+
+  /** The reverted changes whose patch is known. Only a Secret may store them. */
+  get patches(): readonly RevertedDrift[] {
+    return this.#reverted.filter(({ patch }) => patch !== undefined);
   }
 
   of(file: string): Noted {

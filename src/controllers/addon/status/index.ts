@@ -34,6 +34,7 @@ export {
 } from "./held-explanation.ts";
 export { pausedChangesOf } from "./paused-changes.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
+export { readReverted } from "./reverted-store.ts";
 export { lagOf } from "./source-state.ts";
 export type { Stage } from "./stage-names.ts";
 export { stagesOf } from "./stages.ts";

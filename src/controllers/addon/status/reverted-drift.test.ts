@@ -17,7 +17,8 @@ describe("reverted drift", () => {
     memory.restore(JSON.stringify({ reverted: [record("a", 1), record("b", 2)] }));
     memory.restore(JSON.stringify({ reverted: [record("a", 3), null, { ...record("c", 4), patch: 1 }] }));
 
-    expect(memory.all.reverted).toEqual([record("a", 3), record("b", 2)]);
+    expect(memory.patches).toEqual([record("a", 3), record("b", 2)]);
+    expect(memory.all.reverted).toEqual(memory.patches.map((each) => ({ ...each, patch: undefined })));
   });
 
   it.each([

@@ -15,7 +15,7 @@ export function revertedBy({ step, ref, at }: Change): RevertedDrift | undefined
 }
 
 /**
- * The latest reverted drift of each object, newest first, limited to what fits into the status. Malformed records are
+ * The latest reverted drift of each object, newest first, limited to a size that is cheap to store. Malformed records are
  * dropped.
  */
 export function latestReverted(records: readonly unknown[]): readonly RevertedDrift[] {

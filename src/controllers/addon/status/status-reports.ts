@@ -140,7 +140,7 @@ export interface RevertedDrift {
   readonly apiVersion: string;
   /** The digest of the manifest that the object was reverted to. */
   readonly digest: string;
-  /** The manual change as a JSON-encoded patch of that manifest. Absent for a Secret, or if the patch exceeds 16 KiB. */
+  /** The manual change as a JSON-encoded patch of that manifest. Only the Secret `keelson-reverted` has it, not the status. */
   readonly patch?: string;
 }
 

@@ -1,13 +1,14 @@
 import type { Clock } from "../../../async/index.ts";
-import type { KeelsonError } from "../../../errors/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
 import { digestOfJson } from "../../../object/index.ts";
 import { Burst, type ReconcileOutcome, type Term } from "../../../runtime/index.ts";
 import type { SetNames } from "../config-maps/identity.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../config-maps/own-config-map.ts";
 import { withinInterval } from "../config-maps/retry.ts";
 import { decodeState, encodeState, type SavedState, STATE_KEY, STATUS_KEY } from "../config-maps/saved-state.ts";
+import { storeReverted } from "./reverted-store.ts";
 import { type StatusInput, statusContent, urgentContent } from "./status.ts";
-import type { StatusReport } from "./status-reports.ts";
+import type { RevertedDrift, StatusReport } from "./status-reports.ts";
 
 /** The dependencies of a status writer. */
 export interface StatusWriterOptions {
@@ -21,6 +22,12 @@ export interface StatusWriterOptions {
    */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
   readonly state: () => SavedState;
+  /** The reverted changes that `keelson override` needs. A failure to store them does not delay the status. */
+  readonly reverted?: {
+    readonly set: string;
+    readonly patches: () => readonly RevertedDrift[];
+    readonly onError: (error: KeelsonError) => void;
+  };
   /** Called after this state was written to the ConfigMap. */
   readonly onStored?: (state: SavedState) => void;
   readonly onError: (error: KeelsonError) => void;
@@ -55,6 +62,7 @@ export class StatusWriter {
   #isUnderWay = false;
   #isAwaited = false;
   #mustRead = false;
+  readonly #storedPatches: WeakSet<RevertedDrift> = new WeakSet();
 
   constructor(options: StatusWriterOptions, stored: OwnConfigMap | undefined) {
     const { clock, onError: onFailure } = options;
@@ -96,7 +104,23 @@ export class StatusWriter {
       this.#written = contentOf(await readOwn(term.client, names.statusConfigMap, term.signal));
       this.#mustRead = false;
     }
+    // `keelson override` reads a patch once the status lists its change. More drift can be reverted during each write.
+    await this.#storePatches(term);
     await this.#write(report(), state(), term);
+    await this.#storePatches(term);
+  }
+
+  async #storePatches({ client, signal }: Term): Promise<void> {
+    const { reverted } = this.#options;
+    const added = reverted?.patches().filter((each) => !this.#storedPatches.has(each)) ?? [];
+    if (reverted === undefined || added.length === 0) return;
+    try {
+      await storeReverted({ client, set: reverted.set, signal }, added);
+      for (const each of added) this.#storedPatches.add(each);
+    } catch (error) {
+      if (isAborted(error) || !isKeelsonError(error)) throw error;
+      reverted.onError(error);
+    }
   }
 
   /** Writes a pending change now if it is urgent, and otherwise later. */
