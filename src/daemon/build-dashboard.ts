@@ -3,6 +3,8 @@ import type { Settings } from "../config/index.ts";
 import { readEnvironment, requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { Dashboard, type DashboardOptions } from "../dashboard/index.ts";
 import { createClient, type KubeClient, withToken } from "../kube/index.ts";
+import { silentLogger } from "../log/index.ts";
+import { plan } from "../operations/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import type { Connection } from "./connect-when-configured.ts";
 
@@ -29,6 +31,12 @@ export function buildDashboard(
     sriovNamespace: shown.includes("sriov") ? requireEnvironment(io.environment).namespace : undefined,
     isSriovPost16: readEnvironment(io.environment).isPost16,
     clientOf,
+    async plan(control, gone) {
+      const done = new AbortController();
+      const signal = AbortSignal.any([gone, done.signal]);
+      const quiet = { ...io, signal, log: silentLogger, progress() {} };
+      return plan(settings, quiet, undefined, { control }).finally(() => done.abort());
+    },
     log: io.log,
     version: io.version,
     path,

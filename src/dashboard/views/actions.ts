@@ -1,5 +1,5 @@
-import type { Clock } from "../../async/index.ts";
-import type { PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import { type Clock, Limiter } from "../../async/index.ts";
+import type { OwnConfigMap, PinReport, StatusReport } from "../../controllers/addon/index.ts";
 import {
   type AddonView,
   type PauseTarget as ControlTarget,
@@ -12,12 +12,14 @@ import { assertNever, KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
-import { parseRefKey } from "../../object/index.ts";
-import type { RollbackTarget } from "../../operations/index.ts";
+import { equalJson, parseRefKey } from "../../object/index.ts";
+import type { PlanReport, RollbackTarget } from "../../operations/index.ts";
 import { requestResume, requestRetry, requestRollback } from "../../operations/index.ts";
 import type { ActionRequest, ActionResult } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { Actor, DashboardActions, Preview } from "../api/ports.ts";
+import { controlOf } from "./control.ts";
+import { controlAfter } from "./dry-run.ts";
 import type { DashboardHistory } from "./history.ts";
 import {
   confirmedNow,
@@ -40,6 +42,8 @@ export interface ActionPorts {
   readonly journal: Pick<Journal, "append">;
   readonly history: DashboardHistory;
   readonly view: () => AddonView | undefined;
+  /** Runs `keelson plan` with the daemon's settings, and with this control ConfigMap if one is given. */
+  readonly plan: (control: OwnConfigMap | undefined, signal: AbortSignal) => Promise<PlanReport>;
   /** Adds an entry to the timeline. */
   readonly note: (entry: NewEntry) => void;
 }
@@ -50,6 +54,8 @@ export interface ActionPorts {
  */
 export class DashboardControls implements DashboardActions {
   readonly #ports: ActionPorts;
+  /** A plan reads the whole set and may render charts, so readers get one at a time. */
+  readonly #plans: Limiter = new Limiter(1);
 
   constructor(ports: ActionPorts) {
     this.#ports = ports;
@@ -62,16 +68,26 @@ export class DashboardControls implements DashboardActions {
         return previewPrune(view, request.digest);
       case "rollback":
         return this.#previewRollback(view, request, signal);
-      case "resume":
-        return { ...previewResume(resumed(view.status(), request.addon)), source: view.sourceDigest(request.addon) };
+      case "resume": {
+        const pin = resumed(view.status(), request.addon);
+        if (pin === undefined) return refusal("No revision is pinned.");
+        return {
+          ...previewResume(pin, await this.#planAfter(request, signal)),
+          source: view.sourceDigest(request.addon),
+        };
+      }
       case "retry":
-        return previewRetry(view.status().addons?.find(({ name }) => name === request.addon));
+        return view.status().addons?.some(({ name }) => name === request.addon) === true
+          ? previewRetry(request.addon, await this.#planAfter(request, signal))
+          : refusal("The set has no such add-on.");
       case "pause":
         return previewPause(view, request.target);
       case "unpause": {
         const { target } = request;
+        if (!controlOf(view.status()).pauses.some((pause) => equalJson(pause.target, target)))
+          return refusal("It is not paused.");
         return {
-          ...previewUnpause(view, target),
+          ...previewUnpause(target, await this.#planAfter(request, signal)),
           source: view.sourceDigest(target.kind === "addon" ? target.addon : undefined),
         };
       }
@@ -83,7 +99,9 @@ export class DashboardControls implements DashboardActions {
   async act(request: ActionRequest, actor: Actor): Promise<ActionResult> {
     const { clock, log, note } = this.#ports;
     const by = `${shortText(actor.user, 200)} (dashboard)`;
-    const message = await this.#do(request, { by, signal: actor.signal });
+    const message = await this.#do(request, { client: this.#ports.client, by, signal: actor.signal });
+    if (request.kind === "unpause")
+      this.#journal("unpause", `the pause of ${wordsOf(request.target)} was ended by ${by}`, clock.now());
     log.info("Dashboard: {action} by {by}", { action: request.kind, by });
     const at = new Date(clock.now()).toISOString();
     const reason = "reason" in request && request.reason !== undefined ? `${message} ${request.reason}` : message;
@@ -91,25 +109,36 @@ export class DashboardControls implements DashboardActions {
     return { message };
   }
 
+  /** Runs the real decision on a copy of the state, as if the request had been made. */
+  #planAfter(request: ActionRequest, signal: AbortSignal): Promise<PlanReport> {
+    const { client, plan } = this.#ports;
+    return this.#plans.run(async () =>
+      plan(await controlAfter(client, (dry) => this.#do(request, { client: dry, by: "preview", signal })), signal),
+    );
+  }
+
   /** Runs the action, and returns a sentence that describes the result. */
-  async #do(request: ActionRequest, who: { readonly by: string; readonly signal: AbortSignal }): Promise<string> {
-    const { client, clock, history } = this.#ports;
+  async #do(
+    request: ActionRequest,
+    { client, by, signal }: { readonly client: KubeClient; readonly by: string; readonly signal: AbortSignal },
+  ): Promise<string> {
+    const { clock, history } = this.#ports;
     const { names } = this.#view();
-    const { by, signal } = who;
+    const ports = { ...history.ports(signal), client };
     const now = clock.now();
     const reported = { by, at: new Date(now).toISOString(), signal };
     switch (request.kind) {
       case "rollback": {
-        const { revision, wasRunning } = await requestRollback(history.ports(signal), { ...request, by, now });
+        const { revision, wasRunning } = await requestRollback(ports, { ...request, by, now });
         return wasRunning
           ? `Pinned to revision ${revision}. That version already runs, so nothing is undone.`
           : `Rolling back to revision ${revision}.`;
       }
       case "resume":
-        await requestResume(history.ports(signal), { by, now }, request.addon);
+        await requestResume(ports, { by, now }, request.addon);
         return "The directory is applied again.";
       case "retry":
-        await requestRetry(history.ports(signal), { by, now }, request.addon);
+        await requestRetry(ports, { by, now }, request.addon);
         return "The failed step runs again.";
       case "pause": {
         const until = now + request.forMs;
@@ -123,7 +152,6 @@ export class DashboardControls implements DashboardActions {
       }
       case "unpause":
         await removePauses(client, names, { targets: [targetOf(request.target)], signal });
-        this.#journal("unpause", `the pause of ${wordsOf(request.target)} was ended by ${by}`, now);
         return `${wordsOf(request.target)} is no longer paused.`;
       case "confirm-prune":
         await writeConfirmation(client, names, { ...confirmedNow(this.#view(), request.digest), ...reported });

@@ -4,13 +4,13 @@ import type { Journal } from "../../history/index.ts";
 import type { Route } from "../../http/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { dashboardRoutes } from "../api/routes.ts";
-import { DashboardControls } from "./actions.ts";
+import { type ActionPorts, DashboardControls } from "./actions.ts";
 import { DashboardHistory } from "./history.ts";
 import { builtPages } from "./pages.ts";
 import { DashboardData, type DashboardPorts } from "./source.ts";
 
 /** The dependencies of a dashboard. */
-export interface DashboardOptions extends Omit<DashboardPorts, "clock" | "history"> {
+export interface DashboardOptions extends Omit<DashboardPorts, "clock" | "history">, Pick<ActionPorts, "plan"> {
   readonly log: Logger;
   /** Namespace of the revisions. */
   readonly revisionNamespace: string;
@@ -36,11 +36,12 @@ export class Dashboard {
 
   /** The dashboard's HTTP routes. */
   routes(): readonly Route[] {
-    const { client, log, view, journal } = this.#options;
+    const { client, log, view, journal, plan } = this.#options;
     const actions = new DashboardControls({
       client,
       log,
       journal,
+      plan,
       history: this.#history,
       clock: systemClock,
       view,

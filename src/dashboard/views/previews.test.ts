@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { type AddonView, heldDigest } from "../../controllers/addon/index.ts";
 import { engineStatus, kept } from "../../controllers/addon/samples.case.ts";
+import type { PlanReport, StepReport } from "../../operations/index.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
 import { previewPrune, previewResume, previewRollback, previewUnpause } from "./previews.ts";
 import { nameOf } from "./rows.ts";
@@ -34,33 +35,14 @@ describe("previewRollback", () => {
   });
 });
 
+const planOf = (...steps: readonly Partial<StepReport>[]) =>
+  ({ steps: steps.map((step) => ({ reason: "", diff: [], ...step })), problems: [] }) as unknown as PlanReport;
+
 describe("previewResume", () => {
   it("warns that a version which was rolled back automatically has no second rollback", () => {
-    expect(previewResume({ revision: 2, by: "keelson", automatic: true }).warnings).toEqual([
+    expect(previewResume({ revision: 2, by: "keelson", automatic: true }, planOf()).warnings).toEqual([
       expect.stringContaining("not rolled back a second time"),
     ]);
-  });
-
-  it("warns that it does not know the objects of a package whose files have changed", () => {
-    const waiting = { added: 0, changed: 0, removed: 0, objects: [], packages: ["db"] };
-
-    expect(previewResume({ revision: 2, by: "alice", waiting }).warnings).toEqual([
-      expect.stringContaining("The files of db have changed"),
-    ]);
-  });
-
-  it("lists the pending changes", () => {
-    const objects = [{ action: "removed", object: name("ConfigMap", "a"), file: "a.yaml", line: 1 }] as const;
-    const hold = { revision: 7, by: "alice", waiting: { added: 0, changed: 0, removed: 3, objects } };
-
-    const preview = previewResume(hold);
-
-    expect(preview.steps).toMatchObject([{ action: "delete", reason: "not in the directory" }]);
-    expect(preview.more).toBe(2);
-  });
-
-  it("is rejected if nothing is pinned", () => {
-    expect(previewResume(undefined).refused).toBe("No revision is pinned.");
   });
 });
 
@@ -100,21 +82,21 @@ it("shows every deletion of a long rollback, and counts the changes that it leav
   expect(steps.length + more).toBe(606);
 });
 
-it("shows the deletions and the upgrade that wait for the end of an add-on's pause", () => {
-  const paused = { rule: "paused", effect: "wait", message: "" } as const;
-  const removed = [
-    kept("deleted", { addon: "db", findings: [paused] }),
-    kept("protected", { addon: "db", findings: [paused, { rule: "data", effect: "confirm", message: "" }] }),
-    kept("other", { addon: "web", findings: [paused] }),
-  ];
-  const view = {
-    engine: { status: () => engineStatus({ kept: removed }), desired: { objects: new Map() } },
-    status: () => ({ pauses: [{ addon: "db", by: "alice" }], addons: [{ name: "db", stage: "paused" }] }),
-  } as unknown as AddonView;
+it("shows an unpause's steps for its add-on, and every deletion that needs no confirmation", () => {
+  const plan = planOf(
+    { action: "apply", addon: "db", object: name("ConfigMap", "changed") },
+    { action: "apply", addon: "web", object: name("ConfigMap", "unrelated") },
+    { action: "wait", addon: "db", object: name("PersistentVolumeClaim", "later"), uid: "1" },
+    { action: "hold", addon: "db", object: name("Secret", "protected"), uid: "2" },
+    { action: "delete", addon: "web", object: name("ConfigMap", "freed") },
+  );
 
-  const { summary, steps, warnings } = previewUnpause(view, { kind: "addon", addon: "db" });
+  const { steps } = previewUnpause({ kind: "addon", addon: "db" }, plan);
 
-  expect(summary).toContain("1 object:");
-  expect(steps).toMatchObject([{ action: "delete", object: { name: "deleted" } }]);
-  expect(warnings[0]).toContain("Its upgrade can run hooks");
+  expect(steps.map(({ action, object }) => `${action} ${object.name}`)).toEqual([
+    "apply changed",
+    "delete later",
+    "hold protected",
+    "delete freed",
+  ]);
 });

@@ -11,13 +11,14 @@ import {
   shortDigestOf,
   shownIn,
 } from "../../controllers/addon/index.ts";
-import type { Kept, Waiting } from "../../engine/index.ts";
-import { describeRef, equalJson, type ObjectRef } from "../../object/index.ts";
+import { addonOfFile } from "../../manifest/index.ts";
+import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
+import type { PlanReport, StepReport } from "../../operations/index.ts";
 import type { PlannedStep } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
 import type { Preview } from "../api/ports.ts";
-import { controlOf, isTargeted } from "./control.ts";
+import { isTargeted } from "./control.ts";
 import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
 import { shortText } from "./texts.ts";
@@ -97,33 +98,22 @@ export function previewRollback(diff: RevisionDiff, addon = "The set"): Preview 
   return { ...shown, more: shown.more + more };
 }
 
-/**
- * Previews unpinning a revision (`resume`). Lists the objects whose manifest in the source differs from that revision.
- * Pure.
- */
-export function previewResume(hold: PinReport | undefined): Preview {
-  if (hold === undefined) return refusal("No revision is pinned.");
-  const { objects = [], added = 0, changed = 0, removed = 0, packages = [] } = hold.waiting ?? {};
-  const steps = objects.map(({ action, object, file, line }) => {
-    const place = file === undefined ? "" : `${file}${line === undefined ? "" : `:${line}`}`;
-    return stepOf(ACTIONS[action], object, action === "removed" ? "not in the directory" : place);
-  });
-  const total = added + changed + removed;
-  const summary = `${hold.addon ?? "The set"} is unpinned from revision ${hold.revision} and follows the directory again: ${counted(total, "object differs", "objects differ")}.`;
-  const unknown = packages.map(unrendered);
-  const warnings = [...(hold.automatic ? [UNPROTECTED] : []), ...unknown, ...warningsOf(steps)];
-  return { ...previewOf(summary, steps, warnings), more: Math.max(0, total - steps.length) };
+/** Previews unpinning a revision (`resume`), from the plan that follows it. Pure. */
+export function previewResume({ addon, revision, automatic }: PinReport, plan: PlanReport): Preview {
+  const { steps, warnings } = plannedFor(plan, addon);
+  const summary = `${addon ?? "The set"} is unpinned from revision ${revision} and follows the directory again: ${counted(steps.length, "object differs", "objects differ")}.`;
+  return previewOf(summary, steps, [...(automatic ? [UNPROTECTED] : []), ...warnings]);
 }
 
 const UNPROTECTED =
   "If the files still have the version that failed, it is applied again, and is not rolled back a second time. A fix needs no resume.";
 const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
 
-/** Previews retrying an add-on's failed step. Pure. */
-export function previewRetry(addon: { readonly name: string } | undefined): Preview {
-  if (addon === undefined) return refusal("The set has no such add-on.");
-  const summary = `The failed step of ${addon.name} runs again now. Hooks that have succeeded are not repeated, and no generated value changes.`;
-  return previewOf(summary, [], []);
+/** Previews retrying an add-on's failed step, and what follows if it succeeds. Pure. */
+export function previewRetry(addon: string, plan: PlanReport): Preview {
+  const { steps, warnings } = plannedFor(plan, addon);
+  const summary = `The failed step of ${addon} runs again now. Hooks that have succeeded are not repeated, and no generated value changes.`;
+  return previewOf(summary, steps, warnings);
 }
 
 /** Previews a pause. Pure. */
@@ -138,36 +128,48 @@ export function previewPause(view: Pick<AddonView, "engine">, target: PauseTarge
   );
 }
 
-/** Previews ending a pause, including any deletions and upgrade that the pause has delayed. Pure. */
-export function previewUnpause(view: Pick<AddonView, "engine" | "status">, target: PauseTargetView): Preview {
-  const status = view.status();
-  if (!controlOf(status).pauses.some((pause) => equalJson(pause.target, target))) return refusal("It is not paused.");
-  const { kept, waiting } = view.engine.status();
-  const steps = [...kept, ...waiting]
-    .filter((removal) => waitsForPause(removal, target))
-    .map(({ live }) => stepOf("delete", live.ref, "not in the directory"));
-  const upgrades = (status.addons ?? []).flatMap(({ name, stage }) =>
-    stage === "paused" && target.kind === "addon" && target.addon === name ? unrendered(name) : [],
-  );
-  const objects = counted(numberOf(view, target) + steps.length, "object", "objects");
-  const summary = `${objects}: drift is reverted and changed manifests are applied immediately.`;
-  return previewOf(summary, steps, [...upgrades, ...warningsOf(steps)]);
+/** Previews ending a pause, from the plan that follows it. Pure. */
+export function previewUnpause(target: PauseTargetView, plan: PlanReport): Preview {
+  const { steps, warnings } = plannedFor(plan, addonOfTarget(target, plan));
+  const summary = `The pause ends: ${counted(steps.length, "object differs", "objects differ")}. Drift is reverted and changed manifests are applied immediately.`;
+  return previewOf(summary, steps, warnings);
 }
 
-/**
- * Whether ending the pause of `target` lets Keelson delete this removed object without a confirmation. The object's former
- * file is not known here. So if `target` is a file, any paused object is assumed to come from that file.
- */
-function waitsForPause({ live, addon, findings = [] }: Kept | Waiting, target: PauseTargetView): boolean {
-  const isOfTarget =
-    target.kind === "object" ? target.key === live.key : target.kind === "file" || target.addon === addon;
-  return (
-    isOfTarget && findings.some(({ rule }) => rule === "paused") && findings.every(({ effect }) => effect === "wait")
-  );
+/** The add-on of a target. Undefined, which stands for all, if the plan does not tell. */
+function addonOfTarget(target: PauseTargetView, { steps }: PlanReport): string | undefined {
+  if (target.kind === "object") return steps.find(({ object }) => refKey(object) === target.key)?.addon;
+  if (target.kind === "addon") return target.addon;
+  return steps.find(({ file }) => file === target.file)?.addon;
 }
 
-function unrendered(name: string): string {
-  return `The files of ${name} have changed and are not rendered yet, so its objects will differ from this list. Its upgrade can run hooks and replace generated values.`;
+/** A plan's steps and warnings for one add-on, or for all. Includes every deletion, because one add-on can delay another's. */
+function plannedFor(plan: PlanReport, addon: string | undefined): Pick<Preview, "steps" | "warnings"> {
+  const isMeant = (name: string | undefined): boolean => addon === undefined || name === addon;
+  const steps = plan.steps.flatMap((step) => {
+    const action = actionOf(step);
+    if (action !== "delete" && !isMeant(step.addon)) return [];
+    const reason = step.recreates ? `${step.reason}; it is deleted and created again` : step.reason;
+    return stepOf(action, step.object, reason);
+  });
+  const warnings = [
+    ...(plan.packages ?? []).flatMap(({ name }) => (isMeant(name) ? upgradeWarning(name) : [])),
+    ...(plan.warnings ?? []).flatMap((each) => (isMeant(each.addon) ? shortText(each.message) : [])),
+    ...plan.problems.flatMap(({ addon: name, file, message }) =>
+      isMeant(name ?? addonOfFile(file)) ? shortText(`${file}: ${message}`) : [],
+    ),
+  ];
+  return { steps, warnings: [...warnings, ...warningsOf(steps)] };
+}
+
+function actionOf({ action, uid }: StepReport): PlannedStep["action"] {
+  if (action === "ensure") return "apply";
+  // An object that exists and waits is deleted once its condition is met, without a confirmation.
+  if (action === "wait") return uid === undefined ? "none" : "delete";
+  return action;
+}
+
+function upgradeWarning(name: string): string {
+  return `The chart of ${name} is installed or upgraded. That can run hooks and replace generated values.`;
 }
 
 function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView): number {

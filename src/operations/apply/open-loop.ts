@@ -70,6 +70,8 @@ export interface PassOptions extends SetOptions {
   readonly isForced: boolean;
   /** Plans what `keelson apply` would do, even if a running daemon is the leader. */
   readonly isForApply?: boolean;
+  /** Plans with this control ConfigMap instead of the stored one, to preview a user's request. */
+  readonly control?: OwnConfigMap | undefined;
 }
 
 /** An add-on reconcile loop that has read the files and the cluster. */
@@ -148,11 +150,11 @@ export function passOptions(settings: Settings, io: OperationIo): PassOptions {
  */
 export async function readInputs(
   { client, source }: PassPorts,
-  { set, environment: given, mode = "plan" }: PassOptions & OpenOptions,
+  { set, environment: given, mode = "plan", control: assumed }: PassOptions & OpenOptions,
   signal: AbortSignal,
 ): Promise<LoopInputs> {
   const names = namesOf(set);
-  const reading = readOwn(client, names.controlConfigMap, signal);
+  const reading = assumed ? Promise.resolve(assumed) : readOwn(client, names.controlConfigMap, signal);
   const remembered = reading.then((own) => parseEnvironment(parseControl(own).environment));
   const load = async (): Promise<ManifestSnapshot> => {
     source.select?.(given ?? (await remembered) ?? []);

@@ -10,7 +10,7 @@ import {
   withClient,
 } from "../../setup/index.ts";
 import type { PlanReport } from "../reports.ts";
-import { passOptions, passPorts } from "./open-loop.ts";
+import { type PassOptions, passOptions, passPorts } from "./open-loop.ts";
 import { planPass } from "./plan-pass.ts";
 
 /**
@@ -21,12 +21,12 @@ export async function plan(
   settings: Settings,
   io: OperationIo,
   addon?: string,
-  { isForApply = false }: { readonly isForApply?: boolean } = {},
+  { isForApply = false, control }: Pick<PassOptions, "isForApply" | "control"> = {},
 ): Promise<PlanReport> {
   return withClient(settings, io, async (client, clusterName) => ({
     ...(await planPass(
       passPorts(settings, io, client),
-      { ...passOptions(settings, io), addon, isForApply },
+      { ...passOptions(settings, io), addon, isForApply, control },
       io.signal,
     )),
     clusterName,

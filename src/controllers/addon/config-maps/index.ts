@@ -55,7 +55,7 @@ export {
 } from "./identity.ts";
 export { askForAnswer, type LivenessPorts, watchStatusText } from "./liveness.ts";
 export { olderNodes } from "./node-releases.ts";
-export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, readOwn } from "./own-config-map.ts";
+export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, parseOwn, readOwn } from "./own-config-map.ts";
 export { decodeState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
 export { SetClaim } from "./set-claim.ts";
 export { requestSync, type SyncResult } from "./sync.ts";
