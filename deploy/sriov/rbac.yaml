@@ -36,6 +36,11 @@ rules:
   - apiGroups: [sriovnetwork.openshift.io]
     resources: [sriovnetworks, sriovibnetworks, ovsnetworks, sriovnetworkpoolconfigs]
     verbs: [list, watch, patch]
+  # To check the keys that `keelson dashboard` issues.
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [keelson-dashboard-keys]
+    verbs: [get]
   # To restart the device plugin, which reads its configuration only at startup.
   - apiGroups: [""]
     resources: [pods]

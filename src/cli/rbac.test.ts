@@ -163,17 +163,16 @@ it("lets an admission policy's author read its parameters, whose kind the direct
   expect(rows).toContain("* customresourcedefinitions/status.apiextensions.k8s.io patch one");
 });
 
-it("adds token and access reviews if HTTP is served beyond loopback, and the Lease if it uses its own", async () => {
+it("adds token and access reviews if HTTP is served, and the Lease if it uses its own", async () => {
   const declared = [{ apiVersion: "v1", kind: "Secret", namespace: "a" }];
 
-  const plain = rowsOf(await rbacOf(declared, ...TABLE));
-  const exposed = rowsOf(
-    await rbacOf(declared, ...TABLE, "--http-address=:10270", "--leader-elect=lease", "--set=two", "--applyset"),
-  );
+  const plain = rowsOf(await rbacOf(declared, ...TABLE, "--http-address=off"));
+  const exposed = rowsOf(await rbacOf(declared, ...TABLE, "--leader-elect=lease", "--set=two", "--applyset"));
 
   expect(plain.join("\n")).not.toContain("reviews");
   expect(plain).toContain("kube-system leases.coordination.k8s.io watch kube-controller-manager");
   expect(exposed).toContain("* tokenreviews.authentication.k8s.io create");
+  expect(exposed).toContain("keelson-system secrets get keelson-dashboard-keys");
   expect(exposed).toContain("* subjectaccessreviews.authorization.k8s.io create");
   expect(exposed).toContain("kube-system leases.coordination.k8s.io patch keelson-addon-two");
   expect(exposed).toContain("keelson-system configmaps patch keelson-status-two");

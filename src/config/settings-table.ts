@@ -282,14 +282,14 @@ export class SettingsTable {
     parse: values.parseHttpAddress,
     default: "127.0.0.1:10270",
     accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
-    help: "address of probes, /metrics and the dashboard; TLS and RBAC apply unless it is loopback; a busy port is a warning",
+    help: "address of probes, /metrics and the dashboard; on loopback, there is no TLS and /metrics is open; a busy port is a warning",
   };
   readonly httpRequireToken: Setting<boolean> = {
     flag: "--http-require-token",
     environment: ["KEELSON_HTTP_REQUIRE_TOKEN"],
     commands: ["run", "rbac"],
     ...SWITCH,
-    help: "require a token for /metrics and the dashboard's data on loopback too, as on other addresses",
+    help: "require a token for /metrics on loopback too, as on other addresses",
   };
   /** PEM certificate for HTTPS. Default: plain HTTP on loopback, and a self-signed certificate on other addresses. */
   readonly httpTlsCert: Setting<string | undefined> = {

@@ -1,5 +1,7 @@
 import { systemClock, Watchdog } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
+import { SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
+import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
@@ -56,7 +58,10 @@ export async function run(settings: Settings, io: OperationIo): Promise<number> 
   const stop = new AbortController();
   const all = AbortSignal.any([signal, stop.signal]);
   watchdog.run(all).catch(() => {});
-  const serving = serve(settings, { log, controllers, watchdog, metrics, dashboard, client }, all);
+  const keysNamespace = settings.controllers.includes("addon")
+    ? SYSTEM_NAMESPACE
+    : requireEnvironment(io.environment).namespace;
+  const serving = serve(settings, { log, keysNamespace, controllers, watchdog, metrics, dashboard, client }, all);
   try {
     await runAll(controllers, stop, all);
     log.info("Stopped");

@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { systemClock, type Watchdog } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import type { Dashboard } from "../dashboard/index.ts";
+import { type Dashboard, DashboardKeys } from "../dashboard/index.ts";
 import {
   CertificateFiles,
   type CertificateSource,
@@ -24,11 +24,10 @@ import type { RunnableController } from "./runnable-controller.ts";
 /** The dependencies of the HTTP server. */
 export interface Served {
   readonly log: Logger;
-  /**
-   * The client that authenticates and authorizes HTTP requests, with TokenReviews and SubjectAccessReviews. If the server
-   * listens on a loopback address without `--http-require-token`, only requests that carry a token are checked.
-   */
+  /** The client that authenticates and authorizes HTTP requests. */
   readonly client: KubeClient;
+  /** The namespace of the Secret with the dashboard's keys. */
+  readonly keysNamespace: string;
   readonly controllers: readonly RunnableController[];
   readonly watchdog: Watchdog;
   readonly metrics: Metrics | undefined;
@@ -41,7 +40,8 @@ export async function serve(settings: Settings, served: Served, signal: AbortSig
   if (httpAddress === undefined) return;
   const { log, client } = served;
   const { host, port } = httpAddress;
-  const reviews = new ReviewAccess({ api: client, clock: systemClock, log });
+  const keys = new DashboardKeys(client, systemClock, served.keysNamespace);
+  const reviews = new ReviewAccess({ api: client, keys, clock: systemClock, log });
   const access = isLoopbackName(host) && !settings.httpRequireToken ? new LoopbackAccess(reviews) : reviews;
   const certificate = certificateOf(settings, host);
   const server = new HttpServer({ host, port, routes: routesOf(served), log, certificate, access });

@@ -15,6 +15,7 @@
 
 export type { Addon, AddonDetail } from "./api/addon-types.ts";
 export type { Revisions } from "./api/history-types.ts";
+export { DashboardKeys } from "./api/keys.ts";
 export type { ObjectDetail, ObjectRowView } from "./api/object-types.ts";
 export type { Overview } from "./api/overview-types.ts";
 export type { Preview } from "./api/ports.ts";

@@ -5,8 +5,8 @@
  * `answer.ts` checks its host, path, method, origin, authorization and body, in that order.
  *
  * Invariants: a client cannot tie up resources for long, stop reconciliation or lock out probes. Cross-origin pages
- * cannot make a browser perform actions here. Except on loopback, every route needs authorization unless it is marked
- * `open`. A route's exceptions are logged, but never sent to the client. Shutdown closes all connections immediately.
+ * cannot make a browser perform actions here. Every route needs authorization unless it is marked `open`, or is
+ * `/metrics` on loopback. A route's exceptions are logged, but never sent to the client. Shutdown closes all connections immediately.
  *
  * The server does not decide health or permissions: {@link HealthSource} and {@link AccessControl} do.
  */

@@ -8,21 +8,18 @@ import type { RouteMethod } from "./route.ts";
 const alice: Permit = { kind: "granted", identity: { name: "alice" }, isAllowed: () => Promise.resolve(true) };
 const refusal = (status: number): Permit => ({ kind: "refused", reply: { status, body: "" } });
 
-function ask(reviewed: Permit, method: RouteMethod, token?: string): Promise<Permit> {
+function ask(reviewed: Permit, method: RouteMethod, token?: string, path = "/metrics"): Promise<Permit> {
   const request = new IncomingMessage(new Socket());
   if (token !== undefined) request.headers.authorization = `Bearer ${token}`;
   const reviews: AccessControl = { anyone: { name: "" }, permit: () => Promise.resolve(reviewed) };
-  return new LoopbackAccess(reviews).permit(request, { method, path: "/api/v1/overview" });
+  return new LoopbackAccess(reviews).permit(request, { method, path });
 }
 
 describe("LoopbackAccess", () => {
-  it("lets everyone read, but requires a token for actions", async () => {
-    const permit = await ask(refusal(401), "GET");
-
-    expect(permit).toMatchObject({ kind: "granted", identity: { name: "local" } });
-    if (permit.kind !== "granted") return;
-    expect(await permit.isAllowed("GET", "/metrics")).toBe(true);
-    expect(await permit.isAllowed("POST", "/api/v1/actions/rollback")).toBe(false);
+  it("lets everyone read the metrics, and nothing else", async () => {
+    expect(await ask(refusal(401), "GET")).toMatchObject({ kind: "granted", identity: { name: "local" } });
+    expect(await ask(refusal(401), "GET", undefined, "/api/v1/overview")).toEqual(refusal(401));
+    expect(await ask(refusal(403), "GET", "poor", "/api/v1/overview")).toEqual(refusal(403));
     expect(await ask(refusal(401), "POST")).toEqual(refusal(401));
   });
 
@@ -35,7 +32,7 @@ describe("LoopbackAccess", () => {
     expect(await ask(refusal(401), "GET", "wrong")).toEqual(refusal(401));
   });
 
-  it("lets a user without permissions read, but not act", async () => {
+  it("lets a user without permissions read the metrics, but not act", async () => {
     expect(await ask(refusal(403), "GET", "poor")).toMatchObject({ identity: { name: "local" } });
     expect(await ask(refusal(403), "POST", "poor")).toEqual(refusal(403));
   });

@@ -1,11 +1,11 @@
 import type { IncomingMessage } from "node:http";
 import type { AccessControl, Permit } from "./access.ts";
+import { METRICS_PATH } from "./metrics-route.ts";
 import type { RouteMethod } from "./route.ts";
 
 /**
- * Access control for a server that only this machine can reach. Anyone may read, as the user `local`. POST requests still
- * need a Kubernetes token and RBAC permission. Without that check, any Pod on the host network could roll back the
- * cluster's add-ons.
+ * Access control for a server on loopback. Only the metrics are open: a static Pod shares its loopback with every local user
+ * and every Pod on the host network.
  */
 export class LoopbackAccess implements AccessControl {
   readonly anyone = { name: "local" } as const;
@@ -20,7 +20,7 @@ export class LoopbackAccess implements AccessControl {
     request: IncomingMessage,
     asked: { readonly method: RouteMethod; readonly path: string },
   ): Promise<Permit> {
-    if (asked.method === "POST") return this.#reviews.permit(request, asked);
+    if (asked.method !== "GET" || asked.path !== METRICS_PATH) return this.#reviews.permit(request, asked);
     if (request.headers.authorization === undefined) return LOCAL;
     const permit = await this.#reviews.permit(request, asked);
     // If the token is valid but RBAC denies the read, allow the read as the user `local`. The same request would succeed
@@ -33,5 +33,5 @@ export class LoopbackAccess implements AccessControl {
 const LOCAL: Permit = {
   kind: "granted",
   identity: { name: "local" },
-  isAllowed: (method) => Promise.resolve(method === "GET"),
+  isAllowed: () => Promise.resolve(false),
 };

@@ -56,12 +56,18 @@ const routes: readonly Route[] = [
     path: "/api/act",
     respond: async ({ user, isAllowed }) => ({ status: 200, body: `${user} ${await isAllowed("POST", "/api/other")}` }),
   },
+  { path: "/api/v1/addons", respond: () => ({ status: 200, body: "addons" }) },
   { path: "/livez", access: "open", respond: ({ user }) => ({ status: 200, body: `ok${user}` }) },
 ];
 
+const keys = {
+  isKey: (token: string) => token.startsWith("KEY-"),
+  isValid: (key: string) => Promise.resolve(key === "KEY-good"),
+};
+
 async function serve(): Promise<(path: string, authorization?: string, method?: string) => Promise<Answer>> {
   const log = createLogger({ sink: { write: (line) => lines.push(line) > 0, close: () => {} } });
-  const access = new ReviewAccess({ api: reviews, clock, log });
+  const access = new ReviewAccess({ api: reviews, keys, clock, log });
   const { port } = await fixture.serve({ routes, access });
   return (path, authorization, method = "GET") => {
     const headers = { ...(authorization !== undefined && { authorization }), "content-type": "application/json" };
@@ -84,6 +90,26 @@ describe("protected routes", () => {
     expect(answer.status).toBe(401);
     expect(answer.headers["www-authenticate"]).toMatch(/^Bearer/);
     expect(answer.body).not.toContain("secret");
+  });
+
+  it("ask for a permission that Kubernetes does not grant to everyone", async () => {
+    const get = await serve();
+    reviews.allowed.add("get /api/v1/addons");
+
+    expect((await get("/api/v1/addons", "Bearer TOKEN-prometheus")).status).toBe(403);
+    reviews.allowed.add("get /keelson/api/v1/addons");
+    clock.advance(60_000);
+    expect((await get("/api/v1/addons", "Bearer TOKEN-prometheus")).status).toBe(200);
+  });
+
+  it("let a valid key read the dashboard and nothing else, and never send a key to a review", async () => {
+    const get = await serve();
+
+    expect((await get("/api/v1/addons", "Bearer KEY-good")).status).toBe(200);
+    expect((await get("/api/v1/addons", "Bearer KEY-other")).status).toBe(401);
+    expect((await get("/api/act", "Bearer KEY-good", "POST")).status).toBe(403);
+    expect((await get("/metrics", "Bearer KEY-good")).status).toBe(403);
+    expect(reviews.asked).toEqual([]);
   });
 
   it("return 403 to a user without the permission, and name it", async () => {

@@ -6,12 +6,18 @@ import { ChangeLog, type Logger } from "../log/index.ts";
 import type { AccessControl, Permit } from "./access.ts";
 import { bearerToken } from "./bearer-token.ts";
 import { BoundedCache } from "./bounded-cache.ts";
+import { METRICS_PATH } from "./metrics-route.ts";
 import { type ReviewApi, type ReviewedRequest, type ReviewedUser, reviewAccess, reviewToken } from "./reviews.ts";
 import type { Reply, RouteMethod } from "./route.ts";
 
 /** Options of {@link ReviewAccess}. */
 export interface ReviewAccessOptions {
   readonly api: ReviewApi;
+  /** Checks the read-only keys of the dashboard, which the API server does not know. */
+  readonly keys: {
+    isKey(token: string): boolean;
+    isValid(key: string, signal: AbortSignal): Promise<boolean>;
+  };
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -32,10 +38,13 @@ const MAX_ENTRIES = 256;
 const MAX_REVIEWS_A_SECOND = 20;
 const REVIEW_TIMEOUT_MS = 10_000;
 
-/** The result of a TokenReview. `nobody` means that the token is invalid. */
-type Reviewed = { readonly kind: "user"; readonly user: ReviewedUser } | { readonly kind: "nobody" };
+/** Who has sent a token. `nobody` means that the token is invalid. */
+type Reviewed = { readonly kind: "user"; readonly user: ReviewedUser } | { readonly kind: "key" | "nobody" };
 
-/** Authenticates with a TokenReview, and authorizes with a SubjectAccessReview on the path. */
+/** The name of whoever sends a valid dashboard key. */
+const KEY_USER = "read-only key";
+
+/** Authenticates with a TokenReview, and authorizes with a SubjectAccessReview on the path. A dashboard key can only read. */
 export class ReviewAccess implements AccessControl {
   readonly anyone = { name: "" } as const;
   readonly #options: ReviewAccessOptions;
@@ -65,16 +74,18 @@ export class ReviewAccess implements AccessControl {
       const reviewed = this.#users.get(digest) ?? (await this.#once(digest, () => this.#reviewToken(digest, token)));
       if (reviewed === "busy") return refused(BUSY);
       if (reviewed.kind === "nobody") return refused(UNAUTHENTICATED);
-      const { user } = reviewed;
-      const isAllowed = (method: RouteMethod, path: string): Promise<boolean> =>
-        this.#isAllowed(digest, user, { verb: method.toLowerCase(), path });
+      const name = reviewed.kind === "user" ? reviewed.user.username : KEY_USER;
+      const isAllowed = async (method: RouteMethod, path: string): Promise<boolean> =>
+        reviewed.kind === "user"
+          ? this.#isAllowed(digest, reviewed.user, permissionFor(method, path))
+          : method === "GET" && path !== METRICS_PATH;
       const allowed = await isAllowed(asked.method, asked.path);
       this.#changeLog.clear("review");
-      if (!allowed) return refused(forbidden(user.username, asked));
-      return { kind: "granted", identity: { name: user.username }, isAllowed };
+      if (!allowed) return refused(forbidden(name, permissionFor(asked.method, asked.path)));
+      return { kind: "granted", identity: { name }, isAllowed };
     } catch (error) {
       const message =
-        "HTTP clients cannot be authenticated: {error}; Keelson's ServiceAccount needs permission to create tokenreviews and subjectaccessreviews (system:auth-delegator)";
+        "HTTP clients cannot be authenticated: {error}; Keelson's ServiceAccount needs permission to create tokenreviews and subjectaccessreviews (system:auth-delegator), and to get the Secret keelson-dashboard-keys";
       this.#changeLog.report({ key: "review", level: "warn", message, fields: { error: messageOf(error) } });
       return refused(UNKNOWN);
     }
@@ -82,10 +93,16 @@ export class ReviewAccess implements AccessControl {
 
   async #reviewToken(digest: string, token: string): Promise<Reviewed | "busy"> {
     if (!this.#mayAsk()) return "busy";
-    const user = await reviewToken(this.#options.api, token, AbortSignal.timeout(REVIEW_TIMEOUT_MS));
-    const reviewed: Reviewed = user === undefined ? { kind: "nobody" } : { kind: "user", user };
-    this.#users.set(digest, reviewed, user === undefined ? NO_TOKEN_MS : TOKEN_MS);
+    const reviewed = await this.#identify(token, AbortSignal.timeout(REVIEW_TIMEOUT_MS));
+    this.#users.set(digest, reviewed, reviewed.kind === "nobody" ? NO_TOKEN_MS : TOKEN_MS);
     return reviewed;
+  }
+
+  async #identify(token: string, signal: AbortSignal): Promise<Reviewed> {
+    const { api, keys } = this.#options;
+    if (keys.isKey(token)) return { kind: (await keys.isValid(token, signal)) ? "key" : "nobody" };
+    const user = await reviewToken(api, token, signal);
+    return user === undefined ? { kind: "nobody" } : { kind: "user", user };
   }
 
   async #isAllowed(digest: string, user: ReviewedUser, request: ReviewedRequest): Promise<boolean> {
@@ -116,10 +133,18 @@ export class ReviewAccess implements AccessControl {
   }
 }
 
+/**
+ * The permission that a request needs. A read is checked below `/keelson`, because Kubernetes grants `get` on `/api/*` and
+ * other paths of its own to every authenticated user.
+ */
+function permissionFor(method: RouteMethod, path: string): ReviewedRequest {
+  return { verb: method.toLowerCase(), path: method === "GET" && path !== METRICS_PATH ? `/keelson${path}` : path };
+}
+
 const UNAUTHENTICATED: Reply = {
   status: 401,
   headers: { "www-authenticate": 'Bearer realm="keelson"' },
-  body: "a bearer token of this cluster is needed\n",
+  body: "run keelson dashboard, or use a bearer token of this cluster\n",
 };
 const BUSY: Reply = { status: 429, headers: { "retry-after": "1" }, body: "too many unknown tokens\n" };
 const UNKNOWN: Reply = {
@@ -129,8 +154,8 @@ const UNKNOWN: Reply = {
 };
 
 /** The 403 reply. It includes the user's name, which is safe because only that user receives the reply. */
-function forbidden(user: string, asked: { readonly method: RouteMethod; readonly path: string }): Reply {
-  const body = `user ${JSON.stringify(user)} may not ${asked.method.toLowerCase()} the path ${JSON.stringify(asked.path)}\n`;
+function forbidden(user: string, { verb, path }: ReviewedRequest): Reply {
+  const body = `user ${JSON.stringify(user)} may not ${verb} the path ${JSON.stringify(path)}\n`;
   return { status: 403, body };
 }
 

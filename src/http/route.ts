@@ -3,7 +3,7 @@ export type RouteMethod = "GET" | "POST";
 
 /**
  * `open` routes need no authentication: probes, and static files without cluster data. `protected` routes need RBAC
- * permission for the method and path. If the daemon listens only on loopback, only POST requests need that permission.
+ * permission for the method and path. If the daemon listens only on loopback, `/metrics` needs none.
  */
 export type Access = "open" | "protected";
 
@@ -17,7 +17,7 @@ export interface RouteRequest {
   readonly body: unknown;
   /**
    * The authenticated user. An unauthenticated request has the user `local` if the server listens on loopback. If the
-   * server listens on another address, such a request has the user "" and can reach only `open` routes.
+   * server listens on another address, such a request has the user "".
    */
   readonly user: string;
   /** Fires when the client disconnects or the server stops. */

@@ -1,9 +1,9 @@
 import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { Overview, Revisions } from "../../src/dashboard/index.ts";
+import type { Overview, Preview, Revisions } from "../../src/dashboard/index.ts";
 import { descriptorOf } from "../../src/operations/files.case.ts";
 import { describeWithControlPlane, eventually, FixtureError } from "../control-plane/index.ts";
-import { configMap, DashboardDaemon, findChromium, OpenPages, startBrowser } from "./fixture/index.ts";
+import { configMap, DashboardDaemon, findChromium, grantReading, OpenPages, startBrowser } from "./fixture/index.ts";
 
 const chromium = findChromium();
 if (chromium.kind === "missing") {
@@ -19,7 +19,7 @@ if (chromium.kind === "missing") {
 
     /** Opens a page and signs in. */
     const visit = async (path: string, token: string = plane().tokenFor("admin")): Promise<Page> => {
-      const page = await pages.open(browser, daemon.page(path));
+      const page = await pages.open(browser, await daemon.visit(path));
       await page.getByRole("button", { name: "Sign in" }).click();
       await page.getByLabel("Token").fill(token);
       await page.getByRole("dialog").getByRole("button", { name: "Sign in" }).click();
@@ -43,6 +43,7 @@ if (chromium.kind === "missing") {
 
     beforeAll(async () => {
       browser = await startBrowser();
+      await grantReading(plane());
       daemon = new DashboardDaemon({
         kubeconfig: plane().kubeconfigFor("admin"),
         set: "actions",
@@ -100,8 +101,22 @@ if (chromium.kind === "missing") {
       await page.getByText("The set is pinned to revision").waitFor({ state: "detached" });
     });
 
-    it("previews a rollback without a sign-in", async () => {
-      const page = await pages.open(browser, daemon.page("history"));
+    it("shows nothing without a credential, or to a user who has only the default roles", async () => {
+      await plane().kubectl("create", "serviceaccount", "nobody", "-n", "default");
+      const token = (await plane().kubectl("create", "token", "nobody", "-n", "default")).stdout.trim();
+      const statusFor = async (credential: string): Promise<number> =>
+        (await fetch(`${daemon.origin}/api/v1/addons`, { headers: { authorization: `Bearer ${credential}` } })).status;
+
+      const page = await pages.open(browser, { url: daemon.page("addons") });
+
+      await page.getByText("Sign in to see this cluster.").waitFor();
+      expect(await page.content()).not.toContain("a.yaml");
+      expect([await statusFor(token), await statusFor("keelson-key.guessed")]).toEqual([403, 401]);
+      expect(daemon.log).not.toContain(await daemon.key());
+    });
+
+    it("previews a rollback with a read-only key", async () => {
+      const page = await pages.open(browser, await daemon.visit("history"));
 
       await page.getByRole("button", { name: /^Roll back to \d+…$/ }).click();
 
@@ -140,9 +155,26 @@ if (chromium.kind === "missing") {
 
       await plane().kubectl("patch", "configmap", "b", "--type=merge", "-p", '{"data":{"v":"mine"}}');
       await page.getByRole("listitem").filter({ hasText: "b.yaml" }).getByRole("button", { name: "Unpause…" }).click();
+      await dialog(page).getByText("default/b").waitFor();
       await dialog(page).getByRole("button", { name: "Unpause" }).click();
 
       await becomes("b", "9");
+    });
+
+    it("lists the deletion that follows an unpause, and writes nothing for the preview", async () => {
+      for (const name of ["stays", "goes"]) daemon.write(`held/${name}.yaml`, configMap(name, { v: "1" }));
+      await becomes("goes", "1");
+      await eventually("it is paused", () => /paused/i.test(daemon.run("pause", "held/")));
+      await eventually("the daemon has the pause", () => daemon.run("status").includes("until"));
+      daemon.remove("held/goes.yaml");
+      const request = JSON.stringify({ kind: "unpause", target: { kind: "addon", addon: "held/" } });
+
+      const { steps } = await daemon.get<Preview>(`/preview?${new URLSearchParams({ request })}`);
+
+      expect(steps).toMatchObject([{ action: "delete", object: { name: "goes" } }]);
+      expect(await liveValue("goes")).toBe("1");
+      expect(daemon.run("unpause", "held/")).toContain("no longer paused");
+      await becomes("goes", "");
     });
 
     it("confirms a held prune only for the list that was shown", async () => {
@@ -252,7 +284,9 @@ if (chromium.kind === "missing") {
       expect(revisions.map(({ revision }) => revision)).toEqual(
         [...revisions.keys()].map((at) => revisions.length - at),
       );
-      const missing = await fetch(`${daemon.origin}/api/v1/diff?from=1&to=9999`);
+      const missing = await fetch(`${daemon.origin}/api/v1/diff?from=1&to=9999`, {
+        headers: { authorization: `Bearer ${await daemon.key()}` },
+      });
       expect(missing.status).toBe(404);
       expect(await missing.text()).toContain("9999");
     });

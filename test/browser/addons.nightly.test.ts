@@ -14,6 +14,7 @@ import {
   deployment,
   documents,
   findChromium,
+  grantReading,
   Kubelet,
   OpenPages,
   seriousViolations,
@@ -107,8 +108,8 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
       );
     const has = (kind: string) => (overview: Overview) =>
       overview.addons?.troubled.some(({ cause }) => cause.kind === kind) === true;
-    const visit = (path: string, options?: BrowserContextOptions): Promise<Page> =>
-      pages.open(browser, daemon.page(path), options);
+    const visit = async (path: string, options?: BrowserContextOptions): Promise<Page> =>
+      pages.open(browser, await daemon.visit(path), options);
     /** Opens an add-on's page by its link on the overview. */
     const open = async (addon: string): Promise<{ readonly page: Page; readonly cause: string | null }> => {
       const page = await visit("");
@@ -123,6 +124,7 @@ if (findChromium().kind === "missing" || LACKS_PROGRAMS) {
 
     beforeAll(async () => {
       browser = await startBrowser();
+      await grantReading(plane());
       overrides = mkdtempSync(join(tmpdir(), "keelson-overrides-"));
       writeFileSync(join(overrides, "site.yaml"), OVERRIDES);
       daemon = new DashboardDaemon({

@@ -45,8 +45,8 @@ if (chromium.kind === "missing") {
     let daemon: DashboardDaemon;
     const pages = new OpenPages();
 
-    const visit = (path: string, options: BrowserContextOptions = {}): Promise<Page> =>
-      pages.open(browser, daemon.page(path), options);
+    const visit = async (path: string, options: BrowserContextOptions = {}): Promise<Page> =>
+      pages.open(browser, await daemon.visit(path), options);
 
     beforeAll(async () => {
       browser = await startBrowser();
@@ -105,7 +105,10 @@ if (chromium.kind === "missing") {
         '{"data":{"greeting":"drifted"}}',
       );
       await patch;
-      await page.locator(".entry", { hasText: "hello→drifted" }).first().waitFor();
+      await page
+        .locator(".entry", { hasText: /drift: data\.\S+ changed/ })
+        .first()
+        .waitFor();
 
       expect(await page.locator(".entry").first().textContent()).toContain("kubectl-patch");
       expect(await page.locator(".entry").first().textContent()).not.toMatch(/\d{4}-\d\d-\d\dT/);

@@ -54,7 +54,7 @@ if (chromium.kind === "missing") {
       });
 
       it("render only the visible rows while scrolling, and can be filtered", async () => {
-        const { page, faults } = await openPage(browser, daemon.page("objects"));
+        const { page, faults } = await openPage(browser, await daemon.visit("objects"));
         await page.getByText("10,000 objects").waitFor();
 
         const mostRows = await page.evaluate(`(async () => {
@@ -78,7 +78,7 @@ if (chromium.kind === "missing") {
       });
 
       it("show drift of one of them without a reload", async () => {
-        const { page } = await openPage(browser, daemon.page("objects?q=object-7-7"));
+        const { page } = await openPage(browser, await daemon.visit("objects?q=object-7-7"));
         await page.getByText("11 of 10,000 objects").waitFor();
         await page.goto(daemon.page(""));
         await page.getByText("Recent changes").waitFor();

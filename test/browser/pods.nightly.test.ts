@@ -2,7 +2,15 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { Overview } from "../../src/dashboard/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { DashboardDaemon, deployment, findChromium, Kubelet, OpenPages, startBrowser } from "./fixture/index.ts";
+import {
+  DashboardDaemon,
+  deployment,
+  findChromium,
+  grantReading,
+  Kubelet,
+  OpenPages,
+  startBrowser,
+} from "./fixture/index.ts";
 
 const KEY = "Deployment.apps/default/dns";
 const PAGE = `object?key=${encodeURIComponent(KEY)}`;
@@ -31,6 +39,7 @@ if (chromium.kind === "missing") {
 
       beforeAll(async () => {
         browser = await startBrowser();
+        await grantReading(plane());
         kubelet = await Kubelet.start(plane(), LAST_LOG_LINE);
         daemon = new DashboardDaemon({
           kubeconfig: plane().kubeconfigFor("keelson"),
@@ -62,7 +71,7 @@ if (chromium.kind === "missing") {
       });
 
       it("show the cause, and are read with the viewer's permissions", async () => {
-        const page = await pages.open(browser, daemon.page(PAGE));
+        const page = await pages.open(browser, await daemon.visit(PAGE));
         await signIn(page, plane().tokenFor("admin"));
 
         const region = page.getByRole("region", { name: "Pods" });
@@ -80,7 +89,7 @@ if (chromium.kind === "missing") {
 
       it("are shown at once for the URL of keelson dashboard, and the token is removed from the URL", async () => {
         const address = `${daemon.origin}/?context=prod#token=${plane().tokenFor("admin")}`;
-        const page = await pages.open(browser, address);
+        const page = await pages.open(browser, { url: address });
         await page.getByText("CrashLoopBackOff").waitFor();
 
         expect(page.url()).toBe(`${daemon.origin}/?context=prod#/`);
@@ -88,7 +97,7 @@ if (chromium.kind === "missing") {
       });
 
       it("are missing if none can be created, and the page says why", async () => {
-        const page = await pages.open(browser, daemon.page("object?key=Deployment.apps%2Fdefault%2Frefused"));
+        const page = await pages.open(browser, await daemon.visit("object?key=Deployment.apps%2Fdefault%2Frefused"));
         await signIn(page, plane().tokenFor("admin"));
 
         const region = page.getByRole("region", { name: "Pods" });
@@ -104,7 +113,7 @@ if (chromium.kind === "missing") {
         expect(await ask({ authorization: "Bearer wrong" })).toBe(401);
         expect(await ask({ authorization: `Bearer ${plane().tokenFor("someone")}` })).toBe(403);
 
-        const page = await pages.open(browser, daemon.page(PAGE));
+        const page = await pages.open(browser, await daemon.visit(PAGE));
         await signIn(page, plane().tokenFor("someone"));
         await page.getByText("Not allowed").waitFor();
       });

@@ -71,7 +71,7 @@ if (chromium.kind === "missing") {
         { timeoutMs: 60_000, intervalMs: 1_000 },
       );
 
-      const page = await pages.open(browser, daemon.page());
+      const page = await pages.open(browser, await daemon.visit());
       await page.getByRole("heading", { name: "SR-IOV" }).waitFor();
       const text = await page.locator("main").textContent();
       const { policies, nodes } = JSON.parse(daemon.run("sriov", "status", "-o", "json")) as SriovStatus;

@@ -47,6 +47,8 @@ describeWithControlPlane("a secret value of a hook or of an earlier version", (p
     onTestFinished(() => station.remove());
     await admin.create(`${CORE}/serviceaccounts`, { metadata: { name: "viewer" } });
     await plane().kubectl("create", "clusterrolebinding", "v", "--clusterrole=view", "--serviceaccount=default:viewer");
+    await plane().kubectl("create", "clusterrole", "d", "--verb=get", "--non-resource-url=/keelson/*");
+    await plane().kubectl("create", "clusterrolebinding", "d", "--clusterrole=d", "--serviceaccount=default:viewer");
     const token = (await plane().kubectl("-n", "default", "create", "token", "viewer")).stdout.trim();
     const version = (v: string) => ({
       "app/keelson.yaml": addonDescriptor("app", {}, { chart: "chart", values: { v }, valuesFiles: ["secret.yaml"] }),
@@ -78,7 +80,7 @@ describeWithControlPlane("a secret value of a hook or of an earlier version", (p
     };
     const page = async (path: string): Promise<string> => {
       const port = /127\.0\.0\.1:(\d+)/.exec(lines.findLast((line) => line.includes("Serving HTTP")) ?? "")?.[1];
-      const headers = path.startsWith("pods") ? { authorization: `Bearer ${token}` } : {};
+      const headers = { authorization: `Bearer ${token}` };
       return (await fetch(`http://127.0.0.1:${port}/api/v1/${path}`, { headers })).text();
     };
     const podsPage = (key: string): Promise<string> => page(`pods?key=${encodeURIComponent(key)}`);

@@ -76,6 +76,8 @@ describeWithControlPlane("a secret value", (plane) => {
       "--clusterrole=admin",
       "--serviceaccount=default:viewer",
     );
+    await plane().kubectl("create", "clusterrole", "d", "--verb=get", "--non-resource-url=/keelson/*");
+    await plane().kubectl("create", "clusterrolebinding", "d", "--clusterrole=d", "--serviceaccount=default:viewer");
     const token = (await plane().kubectl("-n", "default", "create", "token", "viewer")).stdout.trim();
     const version = (v: string) => ({
       "app/keelson.yaml": addonDescriptor(
@@ -128,7 +130,7 @@ describeWithControlPlane("a secret value", (plane) => {
     };
     const page = async (path: string): Promise<string> => {
       const port = /127\.0\.0\.1:(\d+)/.exec(lines.findLast((line) => line.includes("Serving HTTP")) ?? "")?.[1];
-      const headers = path.includes("pods") ? { authorization: `Bearer ${token}` } : {};
+      const headers = { authorization: `Bearer ${token}` };
       return (await fetch(`http://127.0.0.1:${port}/api/v1/${path}`, { headers })).text();
     };
     /** Checks that the text has what it is about, and no secret. */

@@ -131,7 +131,7 @@ class Cluster {
   }
 
   async overview() {
-    return (await fetch(`${this.origin}/api/v1/overview`)).json();
+    return (await fetch(`${this.origin}/api/v1/overview`, { headers: { authorization: "Bearer sandbox" } })).json();
   }
 
   async stop() {

@@ -14,7 +14,7 @@ const folder = process.argv[2] ?? join(root, "docs/screenshots");
 async function shoot(browser, { name, at, colorScheme, width, prepare }) {
   const height = width < 500 ? 760 : 820;
   const page = await browser.newPage({ viewport: { width, height }, colorScheme });
-  // Sign in, because Pods are only shown to authenticated users. The sandbox accepts any token.
+  // Sign in. The sandbox accepts any token.
   await page.addInitScript(() => sessionStorage.setItem("keelson-token", "sandbox"));
   await page.goto(at);
   await page.waitForSelector(".skeleton", { state: "detached" });

@@ -128,7 +128,7 @@ export class Store {
       },
       (error: unknown) => {
         if (!(error instanceof ApiFailure) || error.kind !== "unauthenticated" || this.api.token === undefined) return;
-        this.showToast("bad", "The cluster rejected this token.");
+        this.showToast("bad", "This token or key is invalid, or has expired.");
         this.signIn(undefined);
       },
     );

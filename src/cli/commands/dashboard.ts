@@ -11,7 +11,7 @@ export const dashboardCommand: Command = {
   group: "inspect",
   summary: "open the leader's dashboard in a browser",
   description:
-    "Forwards a local port to the leader's Pod with kubectl and opens a browser, signed in as the kubeconfig's user. A client certificate cannot sign a browser in: use --account, or enter a token on the page. If the leader does not run in a Pod, prints the URL or an ssh command.",
+    "Forwards a local port to the leader's Pod with kubectl and opens a browser, signed in as the kubeconfig's user. Without a token that may read the dashboard, as with a client certificate, it stores a read-only key for eight hours in a Secret, and signs in with that. If the leader does not run in a Pod, prints a URL with such a key, and an ssh command if one is needed.",
   operands: [],
   options: [
     { name: "port", value: "PORT", fallback: "0", help: "local port; 0 picks a free one" },

@@ -5,6 +5,7 @@ import { bearerToken } from "../../http/index.ts";
 import { digestOf } from "../../object/index.ts";
 import { ACTION_NAMES, parseActionOrder, parseActionRequest } from "./action-body.ts";
 import type { ActionName, ActionPreview, ActionRequest, Me } from "./action-types.ts";
+import { isDashboardKey } from "./keys.ts";
 import { LiveHub } from "./live-hub.ts";
 import { pageRoutes } from "./pages.ts";
 import type { Actor, DashboardActions, DashboardSource, Viewer } from "./ports.ts";
@@ -65,14 +66,15 @@ function readRoutes({ source, clock = systemClock }: DashboardRoutesOptions): re
 }
 
 /**
- * Builds a route that reads the cluster with the user's token, and so requires a token even on loopback. The route never
+ * Builds a route that reads the cluster with the user's token, and so accepts no dashboard key. The route never
  * uses the daemon's own permissions, which allow almost everything.
  */
 function asViewer(path: string, read: (query: RouteRequest["query"], viewer: Viewer) => Promise<object>): Route {
   const respond = (request: RouteRequest): Reply | Promise<Reply> => {
     const { query, signal } = request;
     const token = bearerToken(request.header("authorization"));
-    if (token === undefined) return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
+    if (token === undefined || isDashboardKey(token))
+      return errorAnswer(401, "Pods, Events and logs are read with your own RBAC permissions.");
     // Here, `Forbidden` means that the user lacks an RBAC permission, so respond with 403. Other routes do not, because
     // they use the daemon's credentials.
     return answering(request, () => read(query, { token, signal }), { Forbidden: 403 });

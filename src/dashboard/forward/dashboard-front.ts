@@ -1,5 +1,12 @@
 import { randomBytes } from "node:crypto";
-import { createServer, type IncomingMessage, request as requestPlain, type ServerResponse } from "node:http";
+import {
+  type ClientRequest,
+  createServer,
+  type IncomingMessage,
+  type RequestOptions,
+  request as requestPlain,
+  type ServerResponse,
+} from "node:http";
 import { request as requestTls } from "node:https";
 import type { AddressInfo } from "node:net";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
@@ -57,11 +64,28 @@ export async function startProxy(forwarded: Forwarded, options: ProxyOptions): P
   return { url: `${origin}${page}`, ...(once === undefined ? {} : { signIn: `${origin}${once}` }) };
 }
 
-function pass(request: IncomingMessage, response: ServerResponse, { port, scheme }: Forwarded): void {
+/** Whether the daemon refuses a token, or cannot check it. False if it does not respond. */
+export function refusesToken(forwarded: Forwarded, token: string, signal: AbortSignal): Promise<boolean> {
+  const options = { path: "/api/v1/me", headers: { authorization: `Bearer ${token}` }, signal };
+  return new Promise((resolve) => {
+    send(forwarded, options, (answer) => resolve([401, 403, 503].includes(answer.resume().statusCode ?? 0)))
+      .on("error", () => resolve(false))
+      .end();
+  });
+}
+
+function send(
+  { port, scheme }: Forwarded,
+  options: RequestOptions,
+  onAnswer: (answer: IncomingMessage) => void,
+): ClientRequest {
+  const request = scheme === "https" ? requestTls : requestPlain;
+  return request({ ...options, host: "127.0.0.1", port, rejectUnauthorized: false }, onAnswer);
+}
+
+function pass(request: IncomingMessage, response: ServerResponse, forwarded: Forwarded): void {
   const { method, url, headers } = request;
-  const send = scheme === "https" ? requestTls : requestPlain;
-  const options = { host: "127.0.0.1", port, method, path: url, headers, rejectUnauthorized: false };
-  const onward = send(options, (answer) => {
+  const onward = send(forwarded, { method, path: url, headers }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers);
     answer.pipe(response);
   });

@@ -29,24 +29,26 @@ export function dashboardPod(pods: readonly KubeObject[], leaders: readonly stri
 /**
  * Returns instructions for reaching the dashboard of a leader that does not run in a Pod. The instructions give the URL, or
  * an SSH tunnel command if the dashboard listens on another host's loopback. `address` is the dashboard's URL on the
- * leader's host; it is undefined if the leader is an older Keelson release that does not report it. Pure.
+ * leader's host; it is undefined if the leader is an older Keelson release that does not report it. With a `token`, the URL signs the
+ * browser in. Pure.
  */
 export function directionsTo(
   leader: string,
   address: string | undefined,
-  here: { readonly hostname: string; readonly port: number },
+  here: { readonly hostname: string; readonly port: number; readonly token?: string | undefined },
 ): string {
   // Validate the host name: it comes from the cluster, and the user will paste the command into a shell.
   const host = /^[a-z0-9][-a-z0-9.]*$/i.test(hostOf(leader)) ? hostOf(leader) : "HOST";
   const [known, scheme = "http", bound = "127.0.0.1", port = "10270"] =
     /^(https?):\/\/([-\w.]*|\[[\da-f:]+\]):(\d+)$/i.exec(address ?? "") ?? [];
   const start = `The leader runs on ${host}, not in a Pod. ${known === undefined ? "If it has the default --http-address, its" : "Its"} dashboard is at`;
-  if (["", "0.0.0.0", "[::]"].includes(bound)) return `${start} ${scheme}://${host}:${port}/`;
+  const page = here.token === undefined ? "/" : `/#${new URLSearchParams({ token: here.token })}`;
+  if (["", "0.0.0.0", "[::]"].includes(bound)) return `${start} ${scheme}://${host}:${port}${page}`;
   const isReachable =
     !isLoopbackName(bound.replace(/[[\]]/g, "")) || host.toLowerCase() === here.hostname.toLowerCase();
-  if (isReachable) return `${start} ${scheme}://${bound}:${port}/`;
+  if (isReachable) return `${start} ${scheme}://${bound}:${port}${page}`;
   const local = here.port || port;
-  return `${start} ${scheme}://127.0.0.1:${local}/ while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
+  return `${start} ${scheme}://127.0.0.1:${local}${page} while this runs:\n  ssh -N -L ${local}:${bound}:${port} ${host}`;
 }
 
 /** Finds the Pod whose hostname is `host`. In a Deployment, that is the Pod's name; for a static Pod, the node's name. */

@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
+import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
@@ -9,8 +10,9 @@ import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
 import { readStatus, requestToken, sriovNamespace } from "../../operations/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { loadCluster, withClient } from "../../setup/index.ts";
+import { DashboardKeys } from "../api/keys.ts";
 import type { DashboardAddress } from "./dashboard-front.ts";
-import { startProxy } from "./dashboard-front.ts";
+import { refusesToken, startProxy } from "./dashboard-front.ts";
 import { type DashboardPod, dashboardPod, directionsTo } from "./dashboard-pod.ts";
 
 /** Options of `keelson dashboard`. */
@@ -19,7 +21,7 @@ export interface OpenDashboardOptions {
   readonly port: number;
   /** If true, opens the SR-IOV operator's dashboard, even if the add-on controller is also running. */
   readonly isSriov: boolean;
-  /** The ServiceAccount to sign in as. If undefined, the kubeconfig's token is used, if it has one. */
+  /** The ServiceAccount to sign in as. If undefined, the kubeconfig's token is used, or else a read-only key. */
   readonly account: { readonly namespace: string; readonly name: string } | undefined;
   /** Called instead of `onReady` if there is no Pod to forward a port to. */
   readonly onDirections?: (text: string) => void;
@@ -29,7 +31,7 @@ export interface OpenDashboardOptions {
 
 const PODS = defineResource("v1", "Pod", "pods");
 
-/** The requested token lifetime: one working day. */
+/** The lifetime of a token or a key: one working day. */
 const TOKEN_SECONDS = 8 * 3600;
 
 /**
@@ -37,30 +39,48 @@ const TOKEN_SECONDS = 8 * 3600;
  */
 export async function openDashboard(settings: Settings, options: OpenDashboardOptions, io: OperationIo): Promise<void> {
   const config = await loadCluster(settings, io);
-  const { pod, token } = await withClient(settings, io, async (client) => {
-    const leaders = await findLeaders(client, settings, { isSriov: options.isSriov, io });
-    const found = dashboardPod(await keelsonPods(client, io.signal), leaders);
-    if (found === undefined) {
-      const [leader = ""] = leaders;
-      const status = await readStatus(client, settings, io).catch(() => undefined);
-      const address = status?.instance === leader ? status.leader?.dashboard : undefined;
-      options.onDirections?.(directionsTo(leader, address, { hostname: settings.hostname, port: options.port }));
-      return {};
-    }
-    return {
-      pod: found,
-      token:
-        options.account === undefined
-          ? await ownToken(config, systemClock)
-          : (await requestToken(client, { ...options.account, seconds: TOKEN_SECONDS, signal: io.signal })).token,
-    };
-  });
-  if (pod === undefined) return;
   const { context } = config;
   const { signal } = io;
-  const onForwarded = async (port: number): Promise<void> =>
-    options.onReady(await startProxy({ port, scheme: pod.scheme }, { port: options.port, context, token, signal }));
+  const { account } = options;
+  const { pod, leader, status, granted } = await withClient(settings, io, async (client) => {
+    const leaders = await findLeaders(client, settings, { isSriov: options.isSriov, io });
+    const pods = await keelsonPods(client, signal);
+    const [first = ""] = leaders;
+    return {
+      pod: dashboardPod(pods, leaders),
+      leader: leaders.find((each) => dashboardPod(pods, [each]) !== undefined) ?? first,
+      status: await readStatus(client, settings, io).catch(() => undefined),
+      granted: account && (await requestToken(client, { ...account, seconds: TOKEN_SECONDS, signal })).token,
+    };
+  });
+  const hasAddons = status?.instance === leader;
+  const newKey = (): Promise<string | undefined> =>
+    issueKey(settings, hasAddons ? SYSTEM_NAMESPACE : sriovNamespace(settings, io), io);
+  if (pod === undefined) {
+    // The URL is printed, so it never gets the kubeconfig's own token.
+    const here = { hostname: settings.hostname, port: options.port, token: granted ?? (await newKey()) };
+    options.onDirections?.(directionsTo(leader, hasAddons ? status.leader?.dashboard : undefined, here));
+    return;
+  }
+  const own = granted === undefined ? await ownToken(config, systemClock) : undefined;
+  const onForwarded = async (port: number): Promise<void> => {
+    const forwarded = { port, scheme: pod.scheme };
+    const isUsable = own !== undefined && !(await refusesToken(forwarded, own, signal));
+    const token = granted ?? (isUsable ? own : ((await newKey()) ?? own));
+    options.onReady(await startProxy(forwarded, { port: options.port, context, token, signal }));
+  };
   await forward(pod, settings.kubectl, { onForwarded, io });
+}
+
+/** Returns a read-only key; undefined if the user may not have one, and has to enter a token on the page. */
+function issueKey(settings: Settings, namespace: string, io: OperationIo): Promise<string | undefined> {
+  return withClient(settings, io, (client) =>
+    new DashboardKeys(client, systemClock, namespace).issue(TOKEN_SECONDS * 1_000, io.signal),
+  ).catch((error: unknown) => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    io.log.warn("No key for the dashboard: {error}; sign in with a token", { error: error.message });
+    return undefined;
+  });
 }
 
 /**

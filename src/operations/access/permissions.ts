@@ -1,6 +1,6 @@
 import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../../controllers/addon/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../../engine/index.ts";
-import { failuresName, overridesName } from "../../history/index.ts";
+import { DASHBOARD_KEYS_NAME, failuresName, overridesName, revertedName } from "../../history/index.ts";
 import type { ApiResource, Discovery } from "../../kube/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import {
@@ -52,8 +52,8 @@ export interface PermissionsInput {
   /** The ConfigMaps and Secrets that charts take values from. */
   readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
   readonly election: "follow" | "lease" | "always";
-  /** Whether HTTP clients need a token, as they do beyond loopback. The API server then reviews their tokens. */
-  readonly isExposed: boolean;
+  /** Whether the daemon serves HTTP, and so checks its clients' credentials. */
+  readonly servesHttp: boolean;
   /** The namespace that stores the revisions (copies of the applied objects). Undefined if none are kept. */
   readonly revisionNamespace: string | undefined;
   /** True if the manifests' Namespaces exist before the daemon starts. Only then can they contain the daemon's Roles. */
@@ -245,7 +245,7 @@ function ownPermissions({
   set,
   isApplySet,
   election,
-  isExposed,
+  servesHttp,
   revisionNamespace,
 }: PermissionsInput): readonly Permission[] {
   const { statusConfigMap, controlConfigMap, nodesConfigMap, applySetConfigMap } = namesOf(set);
@@ -269,6 +269,11 @@ function ownPermissions({
     ],
     always: [],
   }[election];
+  const ofHttp = [
+    ...permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]),
+    ...permissionsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"]),
+    ...permissionsTo({ group: "", resource: "secrets" }, at, ["get"], [DASHBOARD_KEYS_NAME]),
+  ];
   const ofHistory = ["get", "list", "create", "delete"];
   return [
     ...(revisionNamespace === undefined
@@ -289,10 +294,8 @@ function ownPermissions({
     ...eventPermissions(at),
     ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
     ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    ...(isExposed ? permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]) : []),
-    ...(isExposed
-      ? permissionsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"])
-      : []),
+    ...permissionsTo({ group: "", resource: "secrets" }, at, ["get", "create", "patch"], [revertedName(set)]),
+    ...(servesHttp ? ofHttp : []),
   ];
 }
 

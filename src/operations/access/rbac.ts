@@ -1,4 +1,4 @@
-import type { HttpAddress, Settings } from "../../config/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { prunableKinds } from "../../config/index.ts";
 import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../../controllers/addon/index.ts";
 import type { Declared, DesiredObject } from "../../engine/index.ts";
@@ -76,7 +76,7 @@ async function report(
     valuesFrom: packages.flatMap(({ valuesFrom = [] }) => valuesFrom),
     hasOverrides: settings.overrides.length > 0 || snapshot.environments !== undefined,
     election: settings.leaderElect,
-    isExposed: settings.httpRequireToken || isExposed(settings.httpAddress),
+    servesHttp: settings.httpAddress !== undefined,
     revisionNamespace: settings.revisions === 0 ? undefined : settings.revisionNamespace,
     hasNamespaces: options.hasNamespaces,
     discovery: finder,
@@ -117,10 +117,6 @@ function unknownKinds({ objects }: DesiredSet): RbacReport["problems"] {
     const message = `${apiVersion} ${ref.kind} ${ref.name}: its kind is not known here, so its permissions are omitted; --online asks the cluster`;
     return [{ file: origin.file, line: origin.line, message }];
   });
-}
-
-function isExposed(address: HttpAddress | undefined): boolean {
-  return address !== undefined && !["127.0.0.1", "::1", "localhost"].includes(address.host);
 }
 
 /** Provides discovery of the built-in kinds, from the embedded API server. */

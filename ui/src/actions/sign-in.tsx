@@ -19,8 +19,8 @@ export function SignIn({ next }: { readonly next: Dialog | undefined }): JSX.Ele
       <form onSubmit={submit}>
         <div class="dialog-body">
           <p>
-            The cluster checks your identity and RBAC permissions. Enter a bearer token, for instance of a service
-            account:
+            To read, run <code>keelson dashboard</code> and open its link. For actions, Pods and logs, the cluster
+            checks your RBAC permissions. Enter a bearer token, for instance of a service account:
           </p>
           <pre class="command">
             <code>kubectl create token NAME --namespace NAMESPACE</code>

@@ -40,6 +40,11 @@ export class Api {
     return sessionStorage.getItem(TOKEN_KEY) ?? undefined;
   }
 
+  /** Whether the user has a token of the cluster. A key from `keelson dashboard` is none: it cannot read Pods. */
+  get hasClusterToken(): boolean {
+    return this.token?.startsWith("keelson-key.") === false;
+  }
+
   /** Signs in with a token, or signs out if it is undefined. */
   setToken(token: string | undefined): void {
     if (token === undefined) sessionStorage.removeItem(TOKEN_KEY);

@@ -109,7 +109,7 @@ function ObjectProblem({ row, isAsked }: { readonly row: AttentionRow; readonly 
 /** Why a workload's Pods are not running. Requires a signed-in user. */
 function Cause({ subject }: { readonly subject: string }): JSX.Element | null {
   const store = useStore();
-  if (store.api.token === undefined) {
+  if (!store.api.hasClusterToken) {
     return (
       <p class="attention-why">
         <button type="button" class="link" onClick={() => (store.dialog.value = { kind: "sign-in" })}>

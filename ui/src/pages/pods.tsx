@@ -48,7 +48,7 @@ function AsViewer({ what, children }: { readonly what: string; readonly children
   const user = me.value?.user;
   return (
     <div class="pod-list">
-      {api.token !== undefined ? (
+      {api.hasClusterToken ? (
         <Fragment key={user}>{children}</Fragment>
       ) : (
         <p class="pad">

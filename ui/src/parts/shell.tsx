@@ -108,7 +108,7 @@ function Navigation(): JSX.Element {
 function User(): JSX.Element {
   const store = useStore();
   const me = store.me.value;
-  const isSignedIn = store.api.token !== undefined;
+  const isSignedIn = store.api.hasClusterToken;
   return (
     <div class="user">
       <Icon name="user" />
