@@ -10,6 +10,7 @@ import {
   type ObjectRef,
   stringifyJson,
 } from "../object/index.ts";
+import { withDenials } from "./denied-directions.ts";
 import type { DesiredObject } from "./desired.ts";
 import { withHelmMarks } from "./helm-marks.ts";
 import type { SetIdentity } from "./set.ts";
@@ -21,7 +22,7 @@ import { withoutYieldedFields, withRolloutHash } from "./yielded-fields.ts";
  * it.
  */
 export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdopted = false): KubeObject {
-  const object = withHelmMarks(treeOf(desired.manifest), desired.manifest);
+  const object = withDenials(withHelmMarks(treeOf(desired.manifest), desired.manifest), desired);
   const { namespace: _written, ...metadata } = object.metadata;
   const placed = desired.ref.namespace === "" ? metadata : { ...metadata, namespace: desired.ref.namespace };
   const marked =
