@@ -136,6 +136,7 @@ export class DirectorySource implements Source {
     for (;;) {
       await this.#runPass(signal);
       const now = this.#clock.monotonic();
+      if (now >= deadline) this.#ledger.giveUp();
       if (this.#ledger.unsettled.size === 0 || now >= deadline) return this.#publish();
       const next = this.#ledger.nextDueAt(now) ?? deadline;
       await this.#clock.sleep(Math.max(1, Math.min(next, deadline) - now), signal);

@@ -48,8 +48,8 @@ interface Entry extends TrackedFile {
   /** True if the file has a change that snapshots do not include yet: `seen` differs from `shown`. */
   isUnsettled: boolean;
   retryAt: number | undefined;
-  /** The file existed at the first scan. */
-  readonly isInitial: boolean;
+  /** A reader needs the file's content, and has not got it: it existed at the first scan, or has not settled in time. */
+  isAwaited: boolean;
 }
 
 /**
@@ -132,10 +132,18 @@ export class FileLedger {
     );
   }
 
-  /** Files that have been changing since the first scan, so their content is unknown. */
+  /** Files that have been changing since the first scan or the last {@link giveUp}, so their content is unknown. */
   get unknown(): readonly string[] {
-    const entries = [...this.#entries.values()];
-    return entries.filter(({ isInitial, shown }) => isInitial && shown === undefined).map(({ path }) => path);
+    return [...this.#entries.values()].filter(({ isAwaited }) => isAwaited).map(({ path }) => path);
+  }
+
+  /** Called when a reader waits no longer for the files that are changing. */
+  giveUp(): void {
+    for (const entry of this.#entries.values()) {
+      if (!entry.isUnsettled || entry.isAwaited) continue;
+      entry.isAwaited = true;
+      this.#revision += 1;
+    }
   }
 
   /**
@@ -236,6 +244,7 @@ export class FileLedger {
     if (before !== undefined && isReduced(before, loaded)) this.#reduced.set(path, entry.since);
     entry.shown = loaded;
     entry.isUnsettled = false;
+    entry.isAwaited = false;
     entry.retryAt = loaded.retryMs === undefined ? undefined : now + loaded.retryMs;
   }
 
@@ -277,7 +286,7 @@ export class FileLedger {
       changedAt: time.now,
       isUnsettled: true,
       retryAt: undefined,
-      isInitial: isFirst,
+      isAwaited: isFirst,
     });
     this.#revision += 1;
   }

@@ -90,12 +90,19 @@ export function findPackages(
   for (const folder of [...new Set([...describedFolders(snapshot), ...known.keys()])].sort()) {
     if (foldersAbove(folder).some((outer) => byFolder.has(outer))) continue;
     const each = packageIn(snapshot, folder, { known, edit });
-    if (each !== undefined) byFolder.set(folder, each);
+    if (each !== undefined) byFolder.set(folder, unlessUnread(each, snapshot));
   }
   const found = [...byFolder.values()];
   const byName = new Map<string | undefined, readonly FoundPackage[]>();
   for (const each of found) byName.set(each.name, [...(byName.get(each.name) ?? []), each]);
   return found.map((each) => withFilesAsInput(withoutTwin(each, { all: found, byName }, snapshot), snapshot));
+}
+
+/** Without a file that could not be read, the package would look complete. */
+function unlessUnread(found: FoundPackage, { problems, unsettled }: ManifestSnapshot): FoundPackage {
+  const isUnread = ({ file }: Problem): boolean => unsettled.has(file) && isInFolder(file, found.folder);
+  const unread = unsettled.size === 0 ? [] : problems.filter(isUnread);
+  return unread.length === 0 ? found : invalid(found.folder, found.name, unread);
 }
 
 /**
