@@ -74,10 +74,18 @@ export class SyncResponder {
     const [{ client, source, signal }, { statusConfigMap, manager }] = [this.#ports, this.#names];
     if (request !== this.#latest || resultIn(await readOwn(client, statusConfigMap, signal))?.request === request)
       return;
-    const { artifact, state, failure = state.kind === "missing" ? state : undefined } = await source.load(signal);
+    const snapshot = await source.load(signal);
+    const [{ artifact }, failure] = [snapshot, failureOf(snapshot)];
     // A directory passes what `load` has found to its watch only at its next scan.
     if (artifact === undefined && failure === undefined) source.rescan();
     const annotations = { [RESULT]: JSON.stringify({ request, artifact, failure }) };
     await writeOwn(client, statusConfigMap, { annotations, manager: `${manager}-status`, signal });
   }
+}
+
+function failureOf({ failure, state, unsettled }: ManifestSnapshot): SyncResult["failure"] {
+  const [changing] = unsettled;
+  if (failure !== undefined) return failure;
+  if (state.kind === "missing") return state;
+  return changing === undefined ? undefined : { message: `${changing} keeps changing` };
 }

@@ -1,4 +1,4 @@
-import { type Clock, linkedController, type Watchdog, waitFor } from "../../../async/index.ts";
+import { type Clock, linkedController, throwIfAborted, type Watchdog, waitFor } from "../../../async/index.ts";
 import { meteredListener } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
 import type { Journal } from "../../../history/index.ts";
@@ -24,6 +24,7 @@ import { savedStateOf } from "../config-maps/saved-state.ts";
 import { SetClaim } from "../config-maps/set-claim.ts";
 import { SyncResponder } from "../config-maps/sync.ts";
 import { TermClients } from "../config-maps/term-clients.ts";
+import { beforeResume } from "../control/resumption.ts";
 import { healthComponents } from "../status/health.ts";
 import { controllerMetrics } from "../status/metric-values.ts";
 import { AddonReporter } from "../status/reporter.ts";
@@ -174,7 +175,11 @@ export class AddonController {
       if ((await isKept) && own === undefined) return;
       const complete = own && lost.withLostEntries(own);
       if (this.#control !== own) return;
-      await loop.onControl(parseControl(complete));
+      const control = parseControl(complete);
+      const held = this.#isLeading ? beforeResume(loop.parts.cycle.control, control) : undefined;
+      if (held !== undefined) await Promise.all([loop.onControl(held), this.#checkSource(loop, signal)]);
+      if (this.#control !== own) return;
+      await loop.onControl(control);
       await loop.finishConversion(own);
     };
     const onUnavailable = (error: KeelsonError): void => this.#onUnwatched(names.controlConfigMap, error);
@@ -185,6 +190,12 @@ export class AddonController {
     ).catch(() => {});
     const onSnapshot = (snapshot: ManifestSnapshot): void => loop.onSnapshot(snapshot);
     await source.watch({ onSnapshot, onWarning: (message) => log.warn(message) }, signal);
+  }
+
+  /** Reads the source now. `keelson resume` has asked its user if that is not possible, so a failure does not stop it. */
+  async #checkSource({ parts }: AddonLoop, signal: AbortSignal): Promise<void> {
+    const read = async (): Promise<void> => parts.pipeline.take(await this.#ports.source.load(signal), signal);
+    await read().catch(() => throwIfAborted(signal));
   }
 
   /** Scans the directory again now (SIGHUP). */

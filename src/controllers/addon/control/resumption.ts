@@ -1,0 +1,23 @@
+// Keeps a rollback in force until the leader has checked its source. Pure.
+import type { Control } from "../config-maps/control.ts";
+
+/**
+ * If `next` ends a rollback of `before`: `next` with those rollbacks still in it. Otherwise undefined. The fix that a user has
+ * just written may not be read yet, so the version that was rolled back would run again.
+ */
+export function beforeResume(before: Control, next: Control): Control | undefined {
+  // A new pin of the set replaces the others.
+  if (next.setPin !== undefined && next.setPin.at !== before.setPin?.at) return undefined;
+  const { pins = [] } = next;
+  const ended = (before.pins ?? []).filter(({ addon }) => !pins.some((pin) => pin.addon === addon));
+  const endsSetPin = before.setPin !== undefined && next.setPin === undefined;
+  const allowsMore = [...next.allowed].some((content) => !before.allowed.has(content));
+  if (ended.length === 0 && !endsSetPin && !allowsMore) return undefined;
+  return {
+    ...next,
+    setPin: before.setPin,
+    pins: [...pins, ...ended],
+    allowed: before.allowed,
+    resumed: before.resumed,
+  };
+}
