@@ -3,6 +3,7 @@ export { run, sriovWebhook } from "../daemon/index.ts";
 export { openDashboard } from "../dashboard/index.ts";
 export { importReleases, importSecrets } from "../import/index.ts";
 export {
+  acceptStateLoss,
   add,
   adopt,
   adoptRelease,
@@ -10,6 +11,7 @@ export {
   applyPlan,
   audit,
   checkAdded,
+  checkResume,
   configMaps,
   confirmPrune,
   delivery,

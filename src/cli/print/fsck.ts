@@ -18,6 +18,7 @@ export function printFsck(report: FsckReport, paint: Paint): string {
   const against = revision === undefined ? "" : `, and revision ${revision}`;
   const sum = `Compared ${declared} declared objects with ${live} in the cluster, in ${kinds} kinds${against}: ${findings.length === 0 ? "no findings" : countOf(findings.length, "finding")}\n`;
   const table = formatTitledTable(paint.changed("Findings:"), ["FINDING", "OBJECT", "FILE", "REASON", "REMEDY"], rows);
+  if (checked.kinds === undefined) return table || "The state is whole.\n";
   return [table, printProblems(problems, paint), sum].filter((part) => part !== "").join("\n");
 }
 

@@ -49,7 +49,7 @@ export { errorsOf, heldChangesOf, pinsOf } from "./reconcile/loop-status.ts";
 export { ownWrites } from "./reconcile/own-writes.ts";
 export type { SetParts } from "./reconcile/parts.ts";
 export { readPodRefusal } from "./reconcile/pod-refusal.ts";
-export { readSet, type StoredSet } from "./reconcile/read-set.ts";
+export { acceptLoss, readSet, type StoredSet } from "./reconcile/read-set.ts";
 export { AddonController, type AddonOptions, type AddonPorts } from "./reconcile/reconciler.ts";
 export type { SetOptions } from "./reconcile/set-options.ts";
 export { SETTLES_WITHIN_MS, untilIdle } from "./reconcile/until-idle.ts";

@@ -247,6 +247,9 @@ export async function openLoop(
     },
   };
   if (parts.keeper.readError !== undefined) throw new KeelsonError("Unreadable", parts.keeper.readError);
+  // A plan of what is left would show packages being installed anew.
+  if (parts.keeper.damage !== undefined && (mode === "plan" || options.isBound === true))
+    throw new KeelsonError("Unreadable", parts.cycle.error ?? "");
   await parts.engine.sync(signal);
   if (mode === "plan" || options.isBound === true) await preview(loop, { client, clock, signal });
   if (mode === "plan") warnOfOverrides(opened, log);

@@ -10,13 +10,16 @@ import type { Packages } from "../packages/packages.ts";
 export interface WriteHolds {
   /** No source is accepted: the set is new, or its state is lost or comes from a backup. */
   readonly isUnchecked: boolean;
+  /** See `SetView.trusted`. */
+  readonly trusted: readonly string[] | undefined;
   readonly packages: readonly (readonly [string, NonNullable<ReturnType<Packages["suspensions"]["get"]>>])[];
 }
 
 /** The holds at this moment. */
-export function writeHoldsOf({ state }: SetView, packages: Packages, isPartial: boolean): WriteHolds {
+export function writeHoldsOf({ state, trusted }: SetView, packages: Packages, isPartial: boolean): WriteHolds {
   return {
     isUnchecked: state.digest === undefined && !isPartial,
+    trusted,
     packages: [...packages.suspensions],
   };
 }
@@ -27,13 +30,14 @@ export function writeHoldsOf({ state }: SetView, packages: Packages, isPartial: 
  * An object that an earlier leader wrote while it could not store the state is newer than that state, and stays.
  */
 export function suspendedBy(
-  { isUnchecked, packages }: WriteHolds,
+  { isUnchecked, trusted, packages }: WriteHolds,
   view: SetView,
   isWritingUnsaved: boolean,
 ): PausedUntil {
   const byName = new Map(packages);
   return (ref, file = "", of) => {
     if (of?.digest === undefined) return undefined;
+    if (trusted?.includes(of.addon ?? "") === false) return UNTIL_PACKAGE_PROCEEDS;
     const live = view.rowOf(refKey(ref))?.live;
     const isAhead =
       live?.unsaved !== undefined && live.applied !== of.digest && isAheadOfState(view.situation, live.key);

@@ -19,11 +19,12 @@ import {
   type State,
 } from "../decide/index.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
-import type { Bodies } from "../store/index.ts";
+import type { Bodies, Damage } from "../store/index.ts";
 import type { NodeEntries } from "../store/nodes.ts";
 import { areAlike } from "./alike.ts";
 import { Choices } from "./choices.ts";
 import { type ClusterPorts, clusterView } from "./cluster-view.ts";
+import { Trust } from "./damage.ts";
 import type { EngineFeed } from "./engine-feed.ts";
 import { FilesBuilder, type FilesPorts, type PackageOffer } from "./files.ts";
 import type { StateKeeper } from "./keeper.ts";
@@ -84,6 +85,7 @@ export class CurrentView implements SetView {
   readonly #ports: ViewPorts;
   readonly #builder: FilesBuilder;
   readonly #needed: Needed;
+  readonly #trust: Trust = new Trust();
   readonly #choices: Choices = new Choices();
   readonly #manifests: WeakMap<Member, readonly [stored: ManifestObject, own: ManifestObject]> = new WeakMap();
   #situation: Situation | undefined;
@@ -117,6 +119,17 @@ export class CurrentView implements SetView {
 
   get error(): string | undefined {
     return this.#ports.keeper.readError ?? this.#ports.keeper.writeError;
+  }
+
+  get damage(): Damage | undefined {
+    return this.#ports.keeper.damage;
+  }
+
+  get trusted(): readonly string[] | undefined {
+    const { engine } = this.#ports.parts();
+    if (this.damage?.hasGap === true)
+      return this.#trust.trusted(this.situation, engine.health.isSynced && this.isDeclared ? engine.objects : []);
+    return undefined;
   }
 
   get isUnstored(): boolean {

@@ -6,7 +6,8 @@ import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
 import { STATE_KEY } from "../config-maps/saved-state.ts";
 import { EMPTY_STATE, type State } from "../decide/index.ts";
 import { sourceNameIn } from "../desired/source-name.ts";
-import { HEAD_KEY, type StateStore } from "../store/index.ts";
+import { type Damage, HEAD_KEY, type StateStore } from "../store/index.ts";
+import { describeDamage, describeLostVersions } from "./damage.ts";
 import { writeErrorOf } from "./write-failure.ts";
 
 /** A hanging webhook must not block the edit that removes it. */
@@ -28,6 +29,8 @@ export interface KeeperPorts {
   readonly discardImport?: () => void;
   /** Called when the set turns out to have no permission for Secrets. */
   readonly onUnstored?: ((error: KeelsonError) => void) | undefined;
+  /** Called with the earlier versions whose manifests turn out to be lost. */
+  readonly onLostVersions?: ((versions: string) => void) | undefined;
   /** Loads the manifests that decisions about a state need, before any part can see that state. */
   readonly prepare?: ((state: State, signal: AbortSignal) => Promise<void>) | undefined;
 }
@@ -46,7 +49,11 @@ export class StateKeeper {
   writeFailure: KeelsonError | undefined;
   /** Its cause and remedy, for users. */
   writeError: string | undefined;
+  /** Set while the state is only what is left of the stored one. It is not written, so that the rest can be restored. */
+  damage: Damage | undefined;
   readonly #ports: KeeperPorts;
+  /** The store's fingerprint when {@link damage} was found. */
+  #damagedAt: string | undefined;
   #conversion: Conversion | undefined;
   #isPreview = false;
 
@@ -79,6 +86,20 @@ export class StateKeeper {
 
   /** Like {@link load}, but it rejects. */
   async read(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<void> {
+    const wasDamaged = this.damage !== undefined;
+    this.damage = await this.#readWhole(status, signal).catch((error: unknown) =>
+      this.#readRest(status, error, signal),
+    );
+    if (this.damage !== undefined || wasDamaged) this.writeError = this.damage && describeDamage(this.damage);
+    [this.isLoaded, this.isUnstored, this.readError] = [true, false, undefined];
+  }
+
+  /** Whether reading the state again would find the same damage. It would only discard what {@link assume} has added. */
+  async isStillDamaged(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<boolean> {
+    return this.damage !== undefined && (await this.#ports.store.fingerprint(status, signal)) === this.#damagedAt;
+  }
+
+  async #readWhole(status: OwnConfigMap | undefined, signal: AbortSignal): Promise<undefined> {
     const { store, importState, discardImport, prepare } = this.#ports;
     const stored = await store.load(signal, { configMap: status });
     const conversion = stored === undefined ? await importState(status, signal) : undefined;
@@ -88,7 +109,28 @@ export class StateKeeper {
     if (stored !== undefined) discardImport?.();
     this.#conversion = conversion;
     this.#set(state);
-    [this.isLoaded, this.isUnstored, this.readError] = [true, false, undefined];
+  }
+
+  /** Reads what `error` has left. The loss of earlier versions is no damage, unless a restore may yet bring them. */
+  async #readRest(status: OwnConfigMap | undefined, error: unknown, signal: AbortSignal): Promise<Damage | undefined> {
+    const { store, prepare } = this.#ports;
+    if (!isKeelsonError(error, "Unreadable")) throw error;
+    const damagedAt = await store.fingerprint(status, signal);
+    const left = await store.salvage(status, signal).catch((cause: unknown) => {
+      throw isKeelsonError(cause, "Unreadable") ? error : cause;
+    });
+    if (left === undefined) throw error;
+    const { state, recorded, damage } = left;
+    await prepare?.(state, signal);
+    [this.#conversion, this.#damagedAt] = [undefined, damagedAt];
+    this.#set(state);
+    this.#noteLost(recorded, state);
+    return damage.hasGap || damage.addons.length > 0 || state.digest === undefined ? damage : undefined;
+  }
+
+  #noteLost(before: State, after: State): void {
+    const lost = before === after ? undefined : describeLostVersions(before, after);
+    if (lost !== undefined) this.#ports.onLostVersions?.(lost);
   }
 
   /** Stops all work, because the state or one of its manifests cannot be read. */
@@ -104,8 +146,9 @@ export class StateKeeper {
   /** Stores the next state. After a `Conflict`, load it again. */
   async save(next: State, signal: AbortSignal): Promise<void> {
     if (this.#isPreview) this.state = next;
+    else if (this.damage !== undefined) throw new KeelsonError("Unreadable", describeDamage(this.damage));
     else if (this.isUnstored) this.#set(withoutRenders(next));
-    else await this.#write(signal, (within) => this.#store(next, within));
+    else await this.#write(next, signal, (within) => this.#store(next, within));
   }
 
   /** Acts on a state that cannot be stored now. The next {@link save} stores it, and the next {@link load} discards it. */
@@ -129,8 +172,8 @@ export class StateKeeper {
 
   /** Writes the state again if it was deleted from the cluster. */
   async repair(signal: AbortSignal): Promise<void> {
-    if (this.isLoaded && !this.isUnstored && !this.isImported)
-      await this.#write(signal, (within) => this.#ports.store.repair(within));
+    if (this.isLoaded && !this.isUnstored && !this.isImported && this.damage === undefined)
+      await this.#write(this.stored, signal, (within) => this.#ports.store.repair(within));
   }
 
   async #store(next: State, signal: AbortSignal): Promise<State> {
@@ -148,8 +191,9 @@ export class StateKeeper {
     }
   }
 
-  async #write(signal: AbortSignal, write: (signal: AbortSignal) => Promise<State>): Promise<void> {
+  async #write(wanted: State, signal: AbortSignal, write: (signal: AbortSignal) => Promise<State>): Promise<void> {
     this.#set(await this.writeFirst(write, signal));
+    this.#noteLost(wanted, this.stored);
     this.writeFailure = undefined;
     this.writeError = undefined;
   }

@@ -4,7 +4,7 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import type { Control } from "../config-maps/control.ts";
 import type { Choice, Item, Member, Situation, State } from "../decide/index.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
-import type { Bodies } from "../store/index.ts";
+import type { Bodies, Damage } from "../store/index.ts";
 
 /** The stored state of a set, and what follows from it. No getter makes a request. */
 export interface SetView {
@@ -15,6 +15,10 @@ export interface SetView {
   readonly isLoaded: boolean;
   /** Why the state cannot be read or written, and what to do. */
   readonly error: string | undefined;
+  /** Set while {@link state} is only what is left of the stored one. */
+  readonly damage: Damage | undefined;
+  /** While an update of the state is lost: the add-ons whose objects may be written. Otherwise undefined. */
+  readonly trusted: readonly string[] | undefined;
   /** The set may not use Secrets, so its state is in memory only. */
   readonly isUnstored: boolean;
   readonly control: Control;

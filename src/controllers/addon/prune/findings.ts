@@ -48,6 +48,9 @@ export class Findings {
     const key = view.keyOf(engineKey);
     const { sinceMs, isRemoved } = this.#reported.of(engineKey);
     const item = this.situation.state.inventory.get(key);
+    // Without its record, nothing shows that the object was removed.
+    if (item === undefined && (view.damage !== undefined || (!view.isLoaded && view.error !== undefined)))
+      return [{ rule: "taking-over", effect: "ignore", message: "" }];
     const isMember = item !== undefined && item.removal === undefined;
     const subject = { key, item, sinceMs, doubt: isRemoved === true && !isMember ? "late" : "first" } as const;
     const findings = verdictsOn(this.#survey, key).map((each) => findingOf(each, this.#wording.of(each, subject)));

@@ -110,7 +110,10 @@ export function errorsOf(parts: SetParts, stages: Stages = stagesOf(parts)): rea
         `the control entry ${message}: correct or remove it in ConfigMap ${SYSTEM_NAMESPACE}/${names.controlConfigMap}`,
     );
   const own = [cycle.error, applySet?.problem, pipeline.stored.error].flatMap((error) => error ?? []);
-  return [...new Set([...own, ...decided, ...strayPins(cycle), ...hiddenPackages(parts), ...others])];
+  const failed = [...parts.failures.values()]
+    .filter((error) => !own.includes(error))
+    .map((error) => `a step of the add-ons failed and is retried: ${error}`);
+  return [...new Set([...own, ...failed, ...decided, ...strayPins(cycle), ...hiddenPackages(parts), ...others])];
 }
 
 /** The errors of packages whose folder cannot be seen, so that they have no file at which to report them. */

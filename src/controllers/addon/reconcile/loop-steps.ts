@@ -75,7 +75,9 @@ export class LoopSteps {
   /** Reads the state again. Do not call it while a step runs. */
   async reload(signal: AbortSignal): Promise<void> {
     const { keeper, names, cycle } = this.#parts;
-    await keeper.load(await readOwn(this.#ports.client, names.statusConfigMap, signal), signal);
+    const status = await readOwn(this.#ports.client, names.statusConfigMap, signal);
+    if (await keeper.isStillDamaged(status, signal)) return;
+    await keeper.load(status, signal);
     cycle.invalidate();
   }
 

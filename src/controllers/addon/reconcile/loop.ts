@@ -166,11 +166,14 @@ export class AddonLoop {
 
   /** Called with each snapshot of a daemon's source. */
   onSnapshot(snapshot: ManifestSnapshot): void {
-    this.parts.pipeline.take(snapshot, this.#signal).catch((error: unknown) => {
-      // Discovery may have failed for a moment.
-      const retry = (): void => void (this.#signal.aborted || this.#wake());
-      if (!isAborted(error)) this.#ports.clock.after(this.#onFailure(error), retry);
-    });
+    this.parts.pipeline.take(snapshot, this.#signal).then(
+      () => this.#onSuccess("source"),
+      (error: unknown) => {
+        // Discovery may have failed for a moment. The pipeline ignores this snapshot once it has a newer one.
+        const retry = (): void => void (this.#signal.aborted || this.onSnapshot(snapshot));
+        if (!isAborted(error)) this.#ports.clock.after(this.#onFailure(error, "source"), retry);
+      },
+    );
   }
 
   /** Called when the entries of the nodes have changed. */
@@ -304,10 +307,14 @@ export class AddonLoop {
 
   /** Outside {@link run}, nothing else passes a change on to the engine. */
   #decideSoon(): void {
-    this.decide().catch((error: unknown) => {
-      const retry = (): void => void (this.#signal.aborted || this.#wake());
-      if (!isAborted(error) && this.#options.mode === "daemon") this.#ports.clock.after(this.#onFailure(error), retry);
-    });
+    this.decide().then(
+      () => this.#onSuccess("step"),
+      (error: unknown) => {
+        const retry = (): void => void (this.#signal.aborted || this.#wake());
+        if (!isAborted(error) && this.#options.mode === "daemon")
+          this.#ports.clock.after(this.#onFailure(error), retry);
+      },
+    );
   }
 
   /**
@@ -346,13 +353,16 @@ export class AddonLoop {
   /** One iteration. Resolves to the delay in milliseconds after which it must run again even if nothing changes. */
   async #step(term: Term): Promise<number> {
     const [{ pipeline, keeper }, { clock, changeLog }] = [this.parts, this.#ports];
-    if ((pipeline.hasStoreError || !keeper.isLoaded) && clock.monotonic() >= this.#retriesAt) {
+    const isWhole = keeper.isLoaded && keeper.damage === undefined;
+    if ((pipeline.hasStoreError || !isWhole) && clock.monotonic() >= this.#retriesAt) {
       this.#retriesAt = clock.monotonic() + STORE_RETRY_MS;
-      await (keeper.isLoaded ? pipeline.retryOverrides(term.signal) : this.reload());
+      await (isWhole
+        ? pipeline.retryOverrides(term.signal)
+        : this.#steps.cycle.exclusively(() => this.#steps.reload(term.signal)));
     }
     await this.#storeSettings(term);
     const againMs = await this.#steps.run(term);
-    changeLog.clear("step");
+    this.#onSuccess("step");
     const lag = lagOf(this.parts.cycle);
     if (lag === undefined) changeLog.clear("lag");
     else changeLog.report({ key: "lag", level: "warn", message: "{lag}", fields: { lag } });
@@ -372,12 +382,19 @@ export class AddonLoop {
     await pipeline.storeOverrides(signal);
   }
 
-  #onFailure(error: unknown): number {
-    if (!isAborted(error)) {
-      const message = "a step of the add-ons failed and is retried: {error}";
-      this.#ports.changeLog.report({ key: "step", level: "warn", message, fields: { error: messageOf(error) } });
-    }
+  /** Reports a failure until that kind of work succeeds. Returns the delay before it is tried again. */
+  #onFailure(error: unknown, key: "step" | "source" = "step"): number {
+    if (isAborted(error)) return RETRY_MS;
+    const message = "a step of the add-ons failed and is retried: {error}";
+    this.#ports.changeLog.report({ key, level: "warn", message, fields: { error: messageOf(error) } });
+    if (this.parts.failures.get(key) !== messageOf(error)) this.#writer?.changed(true);
+    this.parts.failures.set(key, messageOf(error));
     return RETRY_MS;
+  }
+
+  #onSuccess(key: "step" | "source"): void {
+    this.#ports.changeLog.clear(key);
+    if (this.parts.failures.delete(key)) this.#writer?.changed(true);
   }
 
   #engineListener(): EngineListener {

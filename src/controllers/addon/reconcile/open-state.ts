@@ -15,7 +15,7 @@ import { StateStore } from "../store/index.ts";
 import type { NodeEntries } from "../store/nodes.ts";
 
 /** Locates a set's state. */
-export interface StateOptions extends Pick<KeeperPorts, "prepare" | "onUnstored"> {
+export interface StateOptions extends Pick<KeeperPorts, "prepare" | "onUnstored" | "onLostVersions"> {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly set: string;
@@ -55,6 +55,7 @@ export function openState(options: StateOptions): OpenState {
     store,
     prepare: options.prepare,
     onUnstored: options.onUnstored,
+    onLostVersions: options.onLostVersions,
     discardImport: () => nodes?.assume(new Map()),
     async importState(status, signal) {
       const control = await readOwn(client, names.controlConfigMap, signal);

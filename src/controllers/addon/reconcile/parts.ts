@@ -45,6 +45,8 @@ export class SetParts {
   readonly confirmations: Confirmations;
   /** How many revisions this process has stored. */
   revisionsMade = 0;
+  /** Why the loop's last iteration has failed, and why it could not take the last snapshot. */
+  readonly failures: Map<"step" | "source", string> = new Map();
   readonly #ports: SetPorts;
   readonly #options: SetOptions;
   readonly #context: PartsContext;
@@ -133,7 +135,7 @@ export class SetParts {
   }
 
   #openState(): OpenState {
-    const [{ client, clock, log }, { set, instance, revisions }] = [this.#ports, this.#options];
+    const [{ client, clock, log, changeLog }, { set, instance, revisions }] = [this.#ports, this.#options];
     return openState({
       client,
       clock,
@@ -148,6 +150,10 @@ export class SetParts {
           log.warn("There is no history, and so no rollback: {error}; apply the output of keelson rbac", {
             error: message,
           });
+      },
+      onLostVersions: (versions) => {
+        const message = "A Secret of the state was deleted, so these earlier versions are lost: {versions}";
+        changeLog.report({ key: "lost versions", level: "warn", message, fields: { versions } });
       },
       files: () => this.cycle.situation.leader.files,
       prepare: (state, signal) => this.cycle.load(signal, state),

@@ -6,10 +6,10 @@ import { namesOf, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { readOwn } from "../config-maps/own-config-map.ts";
 import { Needed } from "../cycle/needed.ts";
 import { requestsOf } from "../cycle/requests.ts";
-import { type ClusterView, memberOf, type Situation, type State } from "../decide/index.ts";
+import { asRestored, type ClusterView, memberOf, type Situation, type State } from "../decide/index.ts";
 import { hasOtherValuesInInventory } from "../packages/live-values.ts";
 import { limitsOf } from "../revisions/index.ts";
-import type { Bodies } from "../store/index.ts";
+import { type Bodies, type Damage, StateStore } from "../store/index.ts";
 import { openState } from "./open-state.ts";
 
 /** What the cluster stores about a set. */
@@ -29,6 +29,15 @@ export interface SetPlace {
   readonly revisions?: { readonly namespace: string; readonly limit?: number } | undefined;
 }
 
+const NO_LEADER: Situation["leader"] = {
+  files: undefined,
+  node: undefined,
+  nodes: new Map(),
+  isSettled: true,
+  isComplete: () => false,
+  isRevisionOpen: false,
+};
+
 /**
  * Reads a set. It writes and converts nothing.
  *
@@ -40,31 +49,45 @@ export async function readSet(
   signal: AbortSignal,
 ): Promise<StoredSet> {
   const [names, namespace] = [namesOf(set), revisions?.namespace ?? SYSTEM_NAMESPACE];
-  const { store, keeper, merger } = openState({ client, clock: systemClock, set, namespace, instance: "" });
   const [status, own] = await Promise.all(
     [names.statusConfigMap, names.controlConfigMap].map((name) => readOwn(client, name, signal)),
   );
-  await keeper.read(status, signal);
-  const [{ state, isImported }, control] = [keeper, parseControl(own)];
-  const situation: Situation = {
+  const control = parseControl(own);
+  const situationOf = (state: State): Situation => ({
     state,
     requests: requestsOf(control, systemClock.now()),
     cluster: asStored(state),
-    leader: {
-      files: undefined,
-      node: undefined,
-      nodes: new Map(),
-      isSettled: true,
-      isComplete: () => false,
-      isRevisionOpen: false,
-    },
+    leader: NO_LEADER,
     merge: merger.merge,
     limits: limitsOf(state, revisions?.limit ?? state.notes.get(state.revision)?.limit ?? 0),
+  });
+  const prepare = (state: State): Promise<void> => {
+    const packages = new Map([...state.addons].filter(([, { renders }]) => renders.length > 0));
+    const wanted = situationOf({ ...state, addons: packages, inventory: new Map() });
+    return new Needed(store.bodies, merger).load(wanted, undefined, signal);
   };
-  const packages = new Map([...state.addons].filter(([, { renders }]) => renders.length > 0));
-  const wanted = { ...situation, state: { ...state, addons: packages, inventory: new Map() } };
-  await new Needed(store.bodies, merger).load(wanted, undefined, signal);
-  return { state, bodies: store.bodies, control, situation, isImported };
+  const { store, keeper, merger } = openState({ client, clock: systemClock, set, namespace, instance: "", prepare });
+  await keeper.read(status, signal);
+  const { state, isImported } = keeper;
+  return { state, bodies: store.bodies, control, situation: situationOf(state), isImported };
+}
+
+/**
+ * Replaces a damaged state by what is left of it. Returns what was lost, or undefined if the state is whole.
+ *
+ * @throws KeelsonError Unreadable, Forbidden or Conflict
+ */
+export async function acceptLoss(
+  client: KubeClient,
+  { set }: SetPlace,
+  signal: AbortSignal,
+): Promise<Damage | undefined> {
+  const store = new StateStore(client, set);
+  const left = await store.salvage(await readOwn(client, namesOf(set).statusConfigMap, signal), signal);
+  if (left === undefined || left.damage.causes.length === 0) return undefined;
+  // The leader compares a restored state with the cluster, and takes over each add-on that differs.
+  await store.save(left.damage.hasGap ? asRestored(left.state) : { ...left.state }, signal);
+  return left.damage;
 }
 
 function asStored(state: State): ClusterView {

@@ -97,11 +97,22 @@ export function stagesOf({ cycle: view, packages }: StageParts): Stages {
     const own = withLag(subject, completed(subject, STAGES[choice.reason.kind](subject)), lag);
     stages.set(name, addon.source?.error === undefined ? own : { ...own, hasError: true });
   }
+  for (const name of withoutState(view)) stages.set(name, failed(`it waits, because ${view.error}`));
   for (const [name, owner] of waitingRenames(view)) {
     const former = stages.get(owner) ?? CURRENT;
     stages.set(owner, { ...former, renamedTo: [...(former.renamedTo ?? []), name] });
   }
   return stages;
+}
+
+/** The add-ons that cannot go on with what is left of a damaged state. */
+function withoutState({ damage, trusted, situation }: SetView): readonly string[] {
+  if (damage === undefined) return [];
+  const files = [...(situation.leader.files?.addons ?? [])];
+  const needsRecord = ([name, { source, settings }]: (typeof files)[number]): boolean =>
+    source.plain === undefined || settings.rollsBack || pinOf(situation, name) !== undefined;
+  const lost = files.filter((each) => damage.addons.includes(each[0]) && needsRecord(each));
+  return (trusted === undefined ? lost : files.filter(([name]) => !trusted.includes(name))).map(([name]) => name);
 }
 
 /** Each new add-on that waits for an object of one that has left the files. */

@@ -97,11 +97,12 @@ export function joinChanges(lines: Iterable<string>): readonly string[] {
 }
 
 /**
- * The state after these lines. Adds what its records refer to to `ids`.
+ * The state after these lines. Adds what its records refer to to `ids`. With `hasGap`, some lines are lost, and a record that
+ * needs them is left out.
  *
  * @throws KeelsonError Unreadable
  */
-export function stateAfter(lines: Iterable<string>, ids: SharedIds): Snapshot {
+export function stateAfter(lines: Iterable<string>, ids: SharedIds, hasGap: boolean = false): Snapshot {
   const values = new Map(PARTS.map((part) => [part, new Map<string, unknown>()]));
   for (const text of lines) {
     const [part, name, value] = parse(LINE, text, "a line");
@@ -109,10 +110,14 @@ export function stateAfter(lines: Iterable<string>, ids: SharedIds): Snapshot {
     else values.get(part)?.set(name, value);
   }
   const read = <T>(part: Part, schema: v.GenericSchema<unknown, T>): Map<string, T> =>
-    new Map([...(values.get(part) ?? [])].map(([name, value]) => [name, parse(schema, value, `${part} ${name}`)]));
+    new Map(
+      [...(values.get(part) ?? [])]
+        .filter(([, value]) => !hasGap || v.safeParse(schema, value).success)
+        .map(([name, value]) => [name, parse(schema, value, `${part} ${name}`)]),
+    );
   const [manifests, details] = [read("manifests", MANIFESTS), read("details", DETAILS)];
   for (const [id, each] of [...manifests, ...details]) ids.set(each, id);
-  const counters = parse(COUNTERS, values.get("counters")?.get(""), "counters");
+  const counters = parse(COUNTERS, values.get("counters")?.get("") ?? (hasGap ? EMPTY_STATE : undefined), "counters");
   const state: State = {
     format: 2,
     ...counters,

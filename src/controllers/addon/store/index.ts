@@ -8,5 +8,6 @@
 export { Bodies } from "./bodies.ts";
 export { memberFor } from "./members.ts";
 export { keysOfMembers } from "./references.ts";
+export type { Damage, Salvage } from "./salvage.ts";
 export { loadSecretObjects, maskedObjects, secretManifests, secretObjects } from "./secrets.ts";
 export { HEAD_KEY, StateStore } from "./state-store.ts";

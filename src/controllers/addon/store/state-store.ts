@@ -1,5 +1,6 @@
 // Stores the state as a chain of immutable packs, each with the changes of one update. A key of the status ConfigMap lists
 // the chain. Writing that key, with the ConfigMap's resourceVersion as the precondition, is what makes an update count.
+
 import { randomUUID } from "node:crypto";
 import * as v from "valibot";
 import { type Clock, linkedController } from "../../../async/index.ts";
@@ -13,6 +14,7 @@ import { Bodies } from "./bodies.ts";
 import { changesBetween, joinChanges, type SharedIds, type Snapshot, stateAfter } from "./changes.ts";
 import { Leftovers, SWEEPS_ANNOTATION, sweepsOf } from "./leftovers.ts";
 import { keysIn, withoutLost } from "./references.ts";
+import { type Salvage, salvage } from "./salvage.ts";
 
 /** The key of the status ConfigMap that lists the chain. */
 export const HEAD_KEY = "life-cycle.json";
@@ -49,6 +51,8 @@ interface Known extends Base {
   readonly configMap: OwnConfigMap | undefined;
   /** Some of it is missing in the cluster, so no update may continue its chain. */
   readonly isDamaged?: boolean;
+  /** It is only what was left, so the next load reads the cluster again. */
+  readonly isSalvaged?: boolean;
   /** The packs of the earlier state that the ConfigMap lists after a restore of etcd. */
   readonly restored?: readonly PackRef[];
 }
@@ -97,7 +101,8 @@ export class StateStore {
     status?: { readonly configMap: OwnConfigMap | undefined },
   ): Promise<State | undefined> {
     let configMap = status === undefined ? await readOwn(this.#client, this.#name, signal) : status.configMap;
-    if (this.isCurrent(configMap) && this.#known !== undefined) this.#known = { ...this.#known, configMap };
+    if (this.isCurrent(configMap) && this.#known !== undefined && !this.#known.isSalvaged)
+      this.#known = { ...this.#known, configMap };
     else this.#known = undefined;
     this.#mayHaveLeftovers ||= this.#known === undefined;
     for (let attempt = 1; ; attempt++) {
@@ -130,6 +135,37 @@ export class StateStore {
     if (lines === undefined) return none;
     const { state, packs } = stateAfter(lines, ids);
     return { state: uid === configMap?.uid ? state : asRestored(state), packs, chain, ids, configMap };
+  }
+
+  /**
+   * Reads what is left of the state that this status ConfigMap lists. The next {@link save} replaces all of it. Undefined if
+   * there is no state.
+   *
+   * @throws KeelsonError Unreadable if the list itself is damaged, or has a later format
+   */
+  async salvage(configMap: OwnConfigMap | undefined, signal: AbortSignal): Promise<Salvage | undefined> {
+    const text = headOf(configMap);
+    if (text === undefined) return undefined;
+    const { uid, namespace, packs: chain } = parseHead(text);
+    this.#namespace = namespace;
+    const left = await salvage(chain, { secrets: this.#secrets, bodies: this.bodies }, signal);
+    const state = uid === configMap?.uid ? left.state : asRestored(left.state);
+    this.#known = {
+      state,
+      packs: this.bodies.packs,
+      chain,
+      ids: new Map(),
+      configMap,
+      isSalvaged: true,
+      isDamaged: true,
+    };
+    return { ...left, state };
+  }
+
+  /** Changes if the state is replaced, or one of its Secrets is restored. */
+  async fingerprint(configMap: OwnConfigMap | undefined, signal: AbortSignal): Promise<string> {
+    const secrets = await this.#secrets.list(packSelector(this.#set, "state"), signal);
+    return [headOf(configMap), ...secrets.map(({ metadata }) => metadata.uid)].join();
   }
 
   #unreadable(cause: KeelsonError): KeelsonError {
