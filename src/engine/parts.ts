@@ -89,7 +89,10 @@ export function createParts(
     isInitialSearch,
     requests: clusterRequests(cluster, objects, source !== undefined),
     isExecuting: () => worker.isLeading,
-    onChange: () => scheduler.queueAll(),
+    onChange: () => {
+      scheduler.queueAll();
+      listener.onStatus();
+    },
   };
   const judge = new RemovalJudge(judgePorts, state);
   const scheduler: Scheduler = new Scheduler({

@@ -1,7 +1,7 @@
 import { type DriftedField, type FieldOwner, holdsData, type ObjectRef } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
 import type { LiveRecord } from "./live/record.ts";
-import type { Finding } from "./prune/finding.ts";
+import { type Finding, isBrief, isHolding } from "./prune/finding.ts";
 import { HIDDEN } from "./reported-drift.ts";
 
 /** The reason for a step, in structured form. {@link describeReason} formats it as text. */
@@ -209,7 +209,11 @@ export function objectToRemove(removal: Removal | undefined): LiveRecord | undef
  * scheduled.
  */
 export function recheckAt(removal: Removal | undefined): number | undefined {
-  return removal?.kind === "waiting" || removal?.kind === "kept" ? removal.untilMs : undefined;
+  if (removal?.kind !== "kept") return removal?.kind === "waiting" ? removal.untilMs : undefined;
+  // The status lists the waits of a held object too, so it changes when one ends.
+  const waits = (removal.findings ?? []).filter((each) => !isHolding(each) && !isBrief(each));
+  const times = [removal, ...waits].flatMap(({ untilMs }) => untilMs ?? []);
+  return times.length === 0 ? undefined : Math.min(...times);
 }
 
 /** Adds a precondition to a step, so that it fails if the object has changed since planning. Deletes always have one. */

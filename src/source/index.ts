@@ -65,7 +65,7 @@ export {
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt, readKustomization } from "./packages/kustomization-files.ts";
-export { namedObjects, protectsObject } from "./packages/named-objects.ts";
+export { namedObjects, namesOnlyOtherGroups, protectsObject } from "./packages/named-objects.ts";
 export {
   isSharedPath,
   kustomizationIn,

@@ -1,11 +1,14 @@
 import { expect, it } from "vitest";
+import { fired } from "../../src/async/index.ts";
 import { folderOf, writeFiles } from "../../src/render/packages.case.ts";
+import { DirectorySource, type SourceListener } from "../../src/source/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
-import { file, HandElector, startDaemon } from "./addon-fixture/index.ts";
+import { file, HandElector, pathOf, startDaemon } from "./addon-fixture/index.ts";
 import { workload } from "./addon-fixture/simulated-node.ts";
-import { addonDescriptor, PATIENT, plain, RolloutCluster, valued } from "./addon-fixture/upgrades.ts";
+import { addonDescriptor, limited, PATIENT, plain, RolloutCluster, valued } from "./addon-fixture/upgrades.ts";
 
 const OPTIONS = { revisions: { namespace: "keelson-system", limit: 10 }, prune: { settleMs: 100 }, intervalMs: 2_000 };
+const STATUS = "/api/v1/namespaces/keelson-system/configmaps/keelson-status";
 const REFUSAL = JSON.stringify({ kind: "Status", code: 500, reason: "InternalError", message: "the webhook is down" });
 
 describeWithControlPlane("a leader", (plane) => {
@@ -73,6 +76,76 @@ describeWithControlPlane("a leader", (plane) => {
     allowWrites();
     await cluster.has(`${set}-new`, undefined);
     expect(await daemon.converged()).toMatchObject({ addons: [{ name: set, stage: "current" }] });
+  });
+
+  it("keeps an automatic rollback and goes on with plain files, whichever update of the state is lost", async () => {
+    const set = "damaged";
+    const files = (tag: string) => ({ "bad.yaml": plain(limited("2s", workload(set, tag))) });
+    const first = await startDaemon(plane(), {
+      ...OPTIONS,
+      set,
+      files: { ...files("1"), "a.yaml": plain(valued(set, "1")) },
+    });
+    await first.knowsHealthy("bad.yaml");
+    writeFiles(first.path, files("bad"));
+    await first.statusWhere("rolled back", ({ pins }) => pins?.[0]?.automatic === true);
+    await cluster.runs(set, "1");
+    await first.stop();
+    const secrets = "/api/v1/namespaces/keelson-system/secrets";
+    const own = (await cluster.admin.list(secrets)).filter(({ metadata }) =>
+      metadata.name.startsWith(`keelson-objects-${set}.`),
+    );
+    const { generation } = (await cluster.admin.find(pathOf(workload(set, "1")))).metadata;
+    const { packs } = JSON.parse((await cluster.admin.find(`${STATUS}-${set}`)).data["life-cycle.json"]);
+    const updates = own.filter(({ metadata }) =>
+      packs.some(({ name }: { name: string }) => metadata.name.includes(name)),
+    );
+    expect(updates.length).toBeGreaterThan(2);
+
+    for (const [at, { metadata, ...secret }] of updates.entries()) {
+      const { name, labels } = metadata;
+      await cluster.admin.delete(`${secrets}/${name}`);
+      first.write("a.yaml", plain(valued(set, `edit ${at}`)));
+      const daemon = await startDaemon(plane(), { ...OPTIONS, set, directory: first.path });
+      await cluster.has(set, `edit ${at}`);
+      const { held, problems } = daemon.controller.view()!.status();
+      await daemon.stop();
+      expect((await cluster.admin.find(pathOf(workload(set, "1")))).metadata.generation).toBe(generation);
+      expect([held.objects, problems[0]?.message]).toEqual([[], expect.stringContaining("keelson fsck --accept-loss")]);
+      await cluster.admin.create(secrets, { ...secret, apiVersion: "v1", kind: "Secret", metadata: { name, labels } });
+    }
+  });
+
+  it("reads the fix before it carries out a resume", async () => {
+    const set = "resumed";
+    const directory = folderOf(release(set, "1"));
+    // Like a remote source, it notices a change only when it is asked.
+    const files = new DirectorySource({ root: directory, settleMs: 0 });
+    const source = {
+      load: (signal: AbortSignal) => files.load(signal),
+      scanNow: (signal: AbortSignal) => files.scanNow(signal),
+      rescan: () => {},
+      watch: async ({ onSnapshot }: SourceListener, signal: AbortSignal) => {
+        deliver = async () => onSnapshot(await files.load(signal));
+        await deliver();
+        await fired(signal);
+      },
+    };
+    let deliver = async (): Promise<void> => {};
+    const daemon = await startDaemon(plane(), { ...OPTIONS, set, directory, source });
+    await cluster.runs(set, "1");
+    writeFiles(directory, { "p/release.yaml": file(workload(set, "2")) });
+    await deliver();
+    await cluster.runs(set, "2");
+    await daemon.rollback(1, set);
+    await cluster.runs(set, "1");
+    const { generation } = (await cluster.admin.find(pathOf(workload(set, "1")))).metadata;
+
+    writeFiles(directory, { "p/release.yaml": file(workload(set, "3")) });
+    await daemon.resume(set);
+
+    await cluster.runs(set, "3");
+    expect((await cluster.admin.find(pathOf(workload(set, "1")))).metadata.generation).toBe(generation + 1);
   });
 
   it.each(["restart", "failover"])("deletes nothing if it begins with a %s during a copy", async (set) => {

@@ -14,6 +14,7 @@ import { INTERRUPTED_STEPS } from "./interrupted-upgrades.ts";
 import { LAGGING_COMMAND_STEPS } from "./lagging-commands.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
+import { LOST_DATA_STEPS } from "./lost-data.ts";
 import { MERGE_STEPS } from "./merges.ts";
 import { NEW_LEADER_STEPS } from "./new-leaders.ts";
 import { PARTIAL_ERROR_STEPS } from "./partial-errors.ts";
@@ -58,6 +59,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...INTERRUPTED_STEPS,
   ...SLOW_COPY_STEPS,
   ...SINGLE_EDIT_STEPS,
+  ...LOST_DATA_STEPS,
 };
 
 /** All kinds of steps, including those that need `History.hasEnvironments` or `History.baseline`. */

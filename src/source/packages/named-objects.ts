@@ -60,6 +60,14 @@ export function protectsObject(
   return [...tree].some(([path, each]) => literalsOf(each, path).some((literal) => protects(literal, path)));
 }
 
+/** Whether the package's files name an object's kind and name only in other API groups. */
+export function namesOnlyOtherGroups(tree: PackageFiles, object: ManifestObject): boolean {
+  const { group, kind } = groupVersionKindOf(object);
+  const documents = [...tree].flatMap(([path, file]) => literalsOf(file, path));
+  const namesakes = documents.filter((each) => each.kind === kind && each.name === object.name);
+  return namesakes.length > 0 && namesakes.every((each) => (each.group ?? group) !== group);
+}
+
 /** A file that cannot be read or decrypted names nothing. If the render needs it, the package has an error. */
 function literalsOf(file: PackageFile, path: string): readonly Literal[] {
   try {

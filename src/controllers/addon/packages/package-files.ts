@@ -11,6 +11,7 @@ import {
   type FoundPackage,
   findPackages,
   namedObjects,
+  namesOnlyOtherGroups,
   protectsObject,
   renderManifests,
 } from "../../../source/index.ts";
@@ -171,8 +172,15 @@ export class PackageFiles {
       const next = listed.get(identityOf(object));
       return next !== undefined && protectionsOf(next).some((key) => !protectionsOf(object).includes(key));
     };
+    // Files that mention an object end its protection, but a mention of its namesake must not.
+    const isMissing = (object: ManifestObject): boolean =>
+      found.tree === undefined ? !listed.has(identityOf(object)) : namesOnlyOtherGroups(found.tree, object);
+    const isStillProtected = (key: string, object: ManifestObject): boolean =>
+      state.inventory.get(key)?.isProtected === true && isMissing(object);
     const keys = [...stored.manifests.members.keys()];
-    return new Set(active.flatMap((object, at) => (isProtected(object) ? (keys[at] ?? []) : [])));
+    return new Set(
+      keys.filter((key, at) => active[at] && (isProtected(active[at]) || isStillProtected(key, active[at]))),
+    );
   }
 }
 

@@ -94,7 +94,8 @@ export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView 
     expiresAt: active?.expiry?.at,
     warnings: warningsOf(facts),
   };
-  const problems = facts.isBeingWritten ? [] : problemsOf(facts);
+  // A daemon waits for the files to stop changing. A command has waited already.
+  const problems = facts.isBeingWritten && !facts.ports.isSinglePass ? [] : problemsOf(facts);
   if (problems.length > 0) return { ...view, state: "failed", problems, message: describeProblem(problems[0]) };
   return { ...view, ...progressOf(facts) };
 }
