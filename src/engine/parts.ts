@@ -131,19 +131,6 @@ export function createParts(
     onChanged: () => listener.onStatus(),
     onServed: () => engine.redeclare(),
   });
-  return {
-    kinds,
-    queue,
-    objects,
-    jobs,
-    watches,
-    lookups,
-    judge,
-    scheduler,
-    search,
-    reachability,
-    worker,
-    unserved,
-    lifted,
-  };
+  const live = { kinds, objects, jobs, watches, lookups, search, reachability, unserved };
+  return { ...live, queue, judge, scheduler, worker, lifted };
 }

@@ -7,6 +7,7 @@ import {
   fieldOf,
   type GroupKind,
   groupKindKey,
+  isCustomResource,
   isJsonObject,
   type JsonObject,
   mayOwnWorkloads,
@@ -114,6 +115,7 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
   permissions.push(
     ...(await chartPermissions(input, place)),
     ...rollbackPermissions(input),
+    ...claimPermissions(desired),
     ...podPermissions(input, place),
     ...listedForWebhooks(desired).flatMap(([resource, at]) => permissionsTo(resource, place(at), ["list"])),
   );
@@ -153,6 +155,20 @@ function podPermissions(
       ...(rollsBack === true && revisionNamespace !== undefined ? logPermissions(set, at) : []),
     ];
   });
+}
+
+/** Before it deletes a custom resource or StatefulSet, Keelson follows the owner references of the claims. */
+function claimPermissions({ objects }: DesiredSet): readonly Permission[] {
+  const refs = [...objects.values()].flatMap(({ ref, mode }) => (mode === "Reconcile" ? ref : []));
+  const custom = refs.filter(isCustomResource);
+  const listed = [
+    ...(custom.length > 0 || refs.some(({ kind }) => kind === "StatefulSet")
+      ? [{ group: "", resource: "persistentvolumeclaims" }]
+      : []),
+    ...(custom.length > 0 ? [{ group: "apps", resource: "statefulsets" }] : []),
+    ...(custom.some(({ namespace }) => namespace === "") ? [{ group: "", resource: "namespaces" }] : []),
+  ];
+  return listed.flatMap((resource) => permissionsTo(resource, "", ["list"]));
 }
 
 function logPermissions(set: string, namespace: string): readonly Permission[] {

@@ -1,9 +1,10 @@
 import { expect, test } from "vitest";
+import { KeelsonError } from "../../errors/index.ts";
 import { FileError } from "../directory/file-system.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
-import { namedObjects, protectsObject } from "./named-objects.ts";
+import { namedObjects, namesOnlyOtherGroups, protectsObject } from "./named-objects.ts";
 
-const SETTINGS = { kind: "ConfigMap", name: "settings" };
+const SETTINGS = { apiVersion: "v1", kind: "ConfigMap", name: "settings" };
 
 function treeOf(read: () => Uint8Array, path = "chart/templates/a.yaml") {
   const file: PackageFile = { size: 0, digest: "", read, derive: (compute) => compute(read()) };
@@ -34,6 +35,14 @@ test("a file that has changed since the snapshot is left to the next one", () =>
   expect(namedObjects(treeOf(read))).toEqual([]);
 });
 
+test("a file that cannot be decrypted hides no other file", () => {
+  const locked = treeOf((): never => {
+    throw new KeelsonError("NoDecryptionKey", "no key");
+  }, "secret.yaml");
+  const tree = new Map([...locked, ...treeOf(() => Buffer.from("kind: ConfigMap\nmetadata: {name: settings}"))]);
+  expect(namedObjects(tree)).toEqual(["ConfigMap settings"]);
+});
+
 const KEEP = "    helm.sh/resource-policy: keep\n";
 
 test.each([
@@ -57,4 +66,14 @@ test.each([
   const from = (file: string) => protectsObject(tree, { ...SETTINGS, origin: { file } } as never, []);
   expect(from("db/chart/templates/a.yaml")).toBe(isProtected);
   expect(from("db/chart/templates/b.yaml")).toBe(isProtected && name === "settings");
+});
+
+test("a document of another API group neither protects nor names an object", () => {
+  const text = `apiVersion: other.test/v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  annotations:\n${KEEP}`;
+  const tree = treeOf(() => Buffer.from(text));
+  const [own, other] = ["v1", "other.test/v2"].map(
+    (apiVersion) => ({ ...SETTINGS, apiVersion, origin: { file: "" } }) as never,
+  );
+  expect([protectsObject(tree, own!, []), protectsObject(tree, other!, [])]).toEqual([false, true]);
+  expect([namesOnlyOtherGroups(tree, own!), namesOnlyOtherGroups(tree, other!)]).toEqual([true, false]);
 });

@@ -14,6 +14,8 @@ async function loaded(stored: State | undefined, conversion?: Conversion) {
     load: vi.fn(async () => stored),
     save: vi.fn(async (state: State, _signal: AbortSignal) => state),
     repair: vi.fn(async () => stored),
+    fingerprint: async () => "",
+    salvage: async () => undefined,
     secretNames: stored === undefined ? [] : ["pack"],
   };
   const ports = { importState: async () => conversion, discardImport: vi.fn() };
