@@ -247,7 +247,7 @@ export async function openLoop(
     },
   };
   if (parts.keeper.readError !== undefined) throw new KeelsonError("Unreadable", parts.keeper.readError);
-  // A plan of what is left would show packages being installed anew.
+  // A plan of what is left would show packages being installed again.
   if (parts.keeper.damage !== undefined && (mode === "plan" || options.isBound === true))
     throw new KeelsonError("Unreadable", parts.cycle.error ?? "");
   await parts.engine.sync(signal);

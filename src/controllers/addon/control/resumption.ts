@@ -1,4 +1,4 @@
-// Keeps a rollback in force until the leader has checked its source. Pure.
+// Keeps a rollback active until the leader has checked its source. Pure.
 import type { Control } from "../config-maps/control.ts";
 
 /**

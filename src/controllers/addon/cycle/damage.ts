@@ -4,7 +4,7 @@ import { addonOf } from "../../../manifest/index.ts";
 import { mustAccept, pinOf, type Situation, type State } from "../decide/index.ts";
 import type { Damage } from "../store/index.ts";
 
-/** What users are told about a damaged state. */
+/** The message about a damaged state. */
 export function describeDamage({ causes }: Damage): string {
   return `the state is damaged, so upgrades of packages and all deletions wait: ${causes.join("; ")}. Restore that from a backup, or go on without it: keelson fsck --accept-loss`;
 }
