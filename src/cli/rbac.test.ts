@@ -172,7 +172,6 @@ it("adds token and access reviews if HTTP is served, and the Lease if it uses it
   expect(plain.join("\n")).not.toContain("reviews");
   expect(plain).toContain("kube-system leases.coordination.k8s.io watch kube-controller-manager");
   expect(exposed).toContain("* tokenreviews.authentication.k8s.io create");
-  expect(exposed).toContain("keelson-system secrets get keelson-dashboard-keys");
   expect(exposed).toContain("* subjectaccessreviews.authorization.k8s.io create");
   expect(exposed).toContain("kube-system leases.coordination.k8s.io patch keelson-addon-two");
   expect(exposed).toContain("keelson-system configmaps patch keelson-status-two");

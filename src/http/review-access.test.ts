@@ -195,7 +195,7 @@ describe("the API server's reviews", () => {
 
     expect(await get("/metrics", "Bearer TOKEN-prometheus")).toMatchObject({
       status: 503,
-      body: "the token cannot be verified with the API server\n",
+      body: expect.stringContaining("system:auth-delegator"),
     });
     await get("/metrics", "Bearer TOKEN-prometheus");
 

@@ -150,7 +150,7 @@ const BUSY: Reply = { status: 429, headers: { "retry-after": "1" }, body: "too m
 const UNKNOWN: Reply = {
   status: 503,
   headers: { "retry-after": "5" },
-  body: "the token cannot be verified with the API server\n",
+  body: "the token cannot be verified: the API server is unreachable, or Keelson's ServiceAccount lacks system:auth-delegator\n",
 };
 
 /** The 403 reply. It includes the user's name, which is safe because only that user receives the reply. */

@@ -32,7 +32,7 @@ export function refusal(refused: string): Preview {
 }
 
 /**
- * Previews the deletions or CRD changes that a user would allow by confirming `digest`. Unlike other previews, this preview
+ * Previews the deletions or held changes that a user would allow by confirming `digest`. Unlike other previews, this preview
  * has no size limit, so it shows every deletion that the status report lists for `digest`. Pure.
  */
 export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: string): Preview {
@@ -49,7 +49,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   if (change !== undefined)
     return previewOf(
       changes.length > 1
-        ? `${changes.length} CRDs are changed.`
+        ? `${changes.length} objects are changed.`
         : `${shortText(describeRef(change.object))} is changed.`,
       changes.map(({ object, reason }) => stepOf("apply", object, reason)),
       ["These stored values are lost permanently."],

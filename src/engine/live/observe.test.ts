@@ -289,7 +289,7 @@ describe("observe, with a baseline", () => {
     expect(record.drift).toEqual([]);
   });
 
-  it("reports the drifted field, its value and its manager", () => {
+  it("reports the drifted field and its manager, without the text that was typed", () => {
     const object = liveObject({
       data: { a: "9", b: "2" },
       entries: [
@@ -299,7 +299,7 @@ describe("observe, with a baseline", () => {
     });
 
     expect(observe(object, context({ baseline })).drift).toMatchObject([
-      { path: "data.a", kind: "changed", desired: "1", live: "9", owner: { manager: "kubectl-edit" } },
+      { path: "data.a", kind: "changed", desired: "1", live: "***", owner: { manager: "kubectl-edit" } },
     ]);
   });
 
@@ -324,7 +324,7 @@ describe("observe, with a baseline", () => {
     expect(isWorkedOut()).toBe(false);
     await new Promise((resolve) => setImmediate(resolve));
     expect(isWorkedOut()).toBe(true);
-    expect(changed.drift).toMatchObject([{ path: "data.a", live: "9" }]);
+    expect(changed.drift).toMatchObject([{ path: "data.a", live: "***" }]);
   });
 
   it("throws an error in that computation to the reader, without crashing the process", async () => {

@@ -148,7 +148,7 @@ function openedPolicy(
     ({ kind, path }) => kind === "changed" || !path.includes(KEELSON_PREFIX),
   );
   return {
-    valueHash: "opened",
+    valueHash: digestOf(object.spec),
     wasOpened: baseline?.digest === desired.digest && baseline.uid === object.metadata.uid,
     drift: reportedDrift(drift),
     driftPatch: driftPatch(object, drift, { manifest: desired.manifest, identity, mask }),

@@ -1,5 +1,6 @@
 import { sendDroppingNulls } from "../actions/rejected-nulls.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
+import { deniedDirections } from "../denied-directions.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, ignoresFields, withBareDigest } from "../desired-tree.ts";
 import type { EngineOptions } from "../engine-types.ts";
@@ -51,6 +52,8 @@ async function dryRunRecord(
   const { desired, baseline, live } = known;
   const { resource, ref } = desired;
   if (resource === undefined || ignoresFields(desired) || yieldsFields(desired, live)) return undefined;
+  // Such a policy may be in sync without the marks that an apply would add.
+  if (deniedDirections(desired).length > 0) return undefined;
   const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);
   const tree = desiredTree(desired, identity, live.isAdopted);
   const options = { fieldManager: identity.manager, dryRun: true, signal } as const;
