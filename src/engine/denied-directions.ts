@@ -1,11 +1,15 @@
 // A NetworkPolicy without rules for a direction denies all traffic in it, so the empty list is declared content. The API
 // server stores no empty list, and managedFields therefore do not show that a rule was added. Pure.
 import { treeOf } from "../manifest/index.ts";
-import { fieldOf, IGNORE_FIELDS_ANNOTATION, isJsonObject, type KubeObject } from "../object/index.ts";
+import {
+  DENIES_ANNOTATION,
+  fieldOf,
+  IGNORE_FIELDS_ANNOTATION,
+  isJsonObject,
+  type KubeObject,
+} from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
 
-/** Lists the directions that had no rules after Keelson's last apply. Any rule in them is newer, and so is drift. */
-const DENIES_ANNOTATION = "keelson.dev/denies";
 const NONE: readonly string[] = [];
 
 /** The lists of rules, `ingress` and `egress`, that a manifest declares to be empty. */

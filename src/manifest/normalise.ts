@@ -1,6 +1,7 @@
 import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
+  DENIES_ANNOTATION,
   type FieldPath,
   formatPath,
   IGNORE_FIELDS_ANNOTATION,
@@ -89,7 +90,7 @@ const SERVER_FIELDS = [
   "deletionTimestamp",
   "deletionGracePeriodSeconds",
 ];
-const SERVER_ANNOTATIONS = [LAST_APPLIED_ANNOTATION, APPLIED_ANNOTATION, ADOPTED_ANNOTATION];
+const SERVER_ANNOTATIONS = [LAST_APPLIED_ANNOTATION, APPLIED_ANNOTATION, ADOPTED_ANNOTATION, DENIES_ANNOTATION];
 
 function stripServerFields(object: JsonObject, findings: Finding[]): JsonObject {
   const metadata = isJsonObject(object.metadata) ? object.metadata : {};

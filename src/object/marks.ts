@@ -10,6 +10,7 @@ import {
   AFTER_ANNOTATION,
   APPLIED_ANNOTATION,
   CIPHERTEXT_ANNOTATION,
+  DENIES_ANNOTATION,
   HOOK_ATTEMPT_ANNOTATION,
   IGNORE_FIELDS_ANNOTATION,
   KEELSON_PREFIX,
@@ -42,6 +43,7 @@ const USER_ANNOTATIONS: ReadonlyMap<string, string | undefined> = new Map([
  * have been exported from a cluster.
  */
 const OWN_KEYS: ReadonlySet<string> = new Set([
+  DENIES_ANNOTATION,
   APPLIED_ANNOTATION,
   UNSAVED_ANNOTATION,
   ADOPTED_ANNOTATION,

@@ -15,6 +15,9 @@ export const APPLIED_ANNOTATION = "keelson.dev/applied";
 export const UNSAVED_ANNOTATION = "keelson.dev/unsaved";
 /** Annotation: `true` on an object that already existed in the cluster before it was added to an add-on's manifests. */
 export const ADOPTED_ANNOTATION = "keelson.dev/adopted";
+
+/** Lists the directions of a NetworkPolicy that had no rules after Keelson's last apply. Any rule in them is drift. */
+export const DENIES_ANNOTATION = "keelson.dev/denies";
 /** Annotation: `disabled` keeps an object from being pruned. See also {@link PRUNE_CONFIRM}. */
 export const PRUNE_ANNOTATION = "keelson.dev/prune";
 /** The value of `keelson.dev/prune` with which the removal of an object, or of a whole package, needs a confirmation. */

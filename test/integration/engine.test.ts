@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
 import { addonIdentity, namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
 import { Engine, type EngineState, HeldChange } from "../../src/engine/index.ts";
+import { hasProtection } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {
   Admin,
@@ -67,8 +68,9 @@ describeWithControlPlane(
       const restarted = await startEngine(plane(), { set: `deny-${name}` });
       await restarted.declare(deny);
       await restarted.converged();
-      await restarted.stop();
       expect(await writesSince(since)).toEqual([]);
+      expect(hasProtection({ annotations: (await admin.find(pathOf(deny))).metadata.annotations })).toBe(false);
+      await restarted.stop();
     });
 
     it("keeps the rules of a NetworkPolicy that it adopts until they are confirmed", async () => {

@@ -231,6 +231,7 @@ function changesOf(before: KubeObject | undefined, after: KubeObject): readonly 
 
 /** Bookkeeping annotations of Keelson, kubectl and controllers, which are omitted from diffs. */
 const NOTES: ReadonlySet<string> = new Set([
+  "keelson.dev/denies",
   "keelson.dev/applied",
   "keelson.dev/adopted",
   "kubectl.kubernetes.io/last-applied-configuration",

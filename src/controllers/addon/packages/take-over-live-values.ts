@@ -5,6 +5,7 @@ import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
   canonicalJson,
+  DENIES_ANNOTATION,
   equalJson,
   type FieldSet,
   fieldOf,
@@ -19,7 +20,7 @@ import {
 } from "../../../object/index.ts";
 
 /** Annotations that are added when an object is applied, and never appear in a manifest. */
-const NOTES: readonly string[] = [APPLIED_ANNOTATION, ADOPTED_ANNOTATION, LAST_APPLIED_ANNOTATION];
+const NOTES: readonly string[] = [APPLIED_ANNOTATION, ADOPTED_ANNOTATION, DENIES_ANNOTATION, LAST_APPLIED_ANNOTATION];
 
 /**
  * Replaces an object's generated fields with their live values. A field is generated if it differs between `twins`, two
