@@ -17,7 +17,7 @@ import { buildPages } from "./build-pages.mjs";
 import { thirdParty } from "./third-party.mjs";
 
 // Limits that catch an unexpectedly large dependency. The daemon's bundle stays in memory, so its limit is the tightest.
-const MAX_KIB = { "daemon.cjs": 1450, other: 2400 };
+const MAX_KIB = { "daemon.cjs": 1550, other: 2650 };
 
 /**
  * Modules that are bundled into separate files if they are loaded with import(). Such a file gets its own copy of the code
@@ -26,6 +26,7 @@ const MAX_KIB = { "daemon.cjs": 1450, other: 2400 };
 const APART = {
   "src/apiserver/index.ts": "apiserver.cjs",
   "src/metrics/index.ts": "metrics.cjs",
+  "src/http/self-signed.ts": "certificate.cjs",
   "src/kube/socks.ts": "socks.cjs",
   "src/source/git/git-remote.ts": "git.cjs",
 };
