@@ -25,7 +25,7 @@ afterEach(async () => {
 
 const DAY_MS = 24 * 3_600_000;
 
-function pairFor(...names: string[]): KeyPair {
+function pairFor(...names: string[]): Promise<KeyPair> {
   return selfSigned({ names, from: Date.now() - DAY_MS, until: Date.now() + DAY_MS });
 }
 
@@ -48,9 +48,9 @@ function shown(port: number, ca: string): Promise<{ names: string | undefined; i
 }
 
 describe("a certificate of our own", () => {
-  it("is good for its names and addresses, and for servers alone", () => {
+  it("is good for its names and addresses, and for servers alone", async () => {
     const names = ["localhost", "node-1.example", "10.1.2.3", "::1", "fd00:10:96::a", "::ffff:1.2.3.4"];
-    const certificate = new X509Certificate(pairFor(...names).cert);
+    const certificate = new X509Certificate((await pairFor(...names)).cert);
 
     for (const name of ["localhost", "node-1.example"]) expect(certificate.checkHost(name)).toBe(name);
     for (const address of ["10.1.2.3", "::1", "fd00:10:96::a"]) expect(certificate.checkIP(address)).toBe(address);
@@ -64,20 +64,20 @@ describe("a certificate of our own", () => {
   it.each([
     [Date.UTC(2030, 0, 1), "Jan  1 00:00:00 2030 GMT"],
     [Date.UTC(2051, 5, 30, 12), "Jun 30 12:00:00 2051 GMT"],
-  ])("ends when it says", (until, text) => {
-    const { cert } = selfSigned({ names: ["localhost"], from: Date.UTC(2029, 0, 1), until });
+  ])("ends when it says", async (until, text) => {
+    const { cert } = await selfSigned({ names: ["localhost"], from: Date.UTC(2029, 0, 1), until });
 
     expect(new X509Certificate(cert).validTo).toBe(text);
   });
 
-  it("is created once, and again a month before it expires", () => {
+  it("is created once, and again a month before it expires", async () => {
     const clock = new ManualClock(Date.UTC(2030, 0, 1));
     const source = new SelfSignedCertificate(["localhost"], clock);
-    const first = source.current();
-    expect(source.current()).toBe(first);
+    const first = await source.current();
+    expect(await source.current()).toBe(first);
 
     clock.jump(336 * DAY_MS);
-    const second = source.current();
+    const second = await source.current();
 
     expect(second).not.toBe(first);
     expect(new X509Certificate(second.cert).validTo).toContain("2031");
@@ -85,21 +85,20 @@ describe("a certificate of our own", () => {
 });
 
 describe("certificate files", () => {
-  it("are the same object until they change", () => {
-    const source = write(pairFor("a.example"));
+  it("are the same object until they change", async () => {
+    const source = write(await pairFor("a.example"));
     const first = source.current();
     expect(source.current()).toBe(first);
 
-    write(pairFor("b.example"));
+    write(await pairFor("b.example"));
 
     expect(source.current().cert).not.toBe(first.cert);
   });
 
-  it("are rejected by name if they do not match or cannot be read", () => {
-    const { key } = pairFor("other.example");
-    expect(() => write({ ...pairFor("a.example"), key }).current()).toThrow(
-      /tls\.crt.*tls\.key: not a valid certificate/,
-    );
+  it("are rejected by name if they do not match or cannot be read", async () => {
+    const { key } = await pairFor("other.example");
+    const own = await pairFor("a.example");
+    expect(() => write({ ...own, key }).current()).toThrow(/tls\.crt.*tls\.key: not a valid certificate/);
     expect(() => new CertificateFiles(join(folder, "none"), join(folder, "tls.key")).current()).toThrow(/ENOENT.*none/);
   });
 });
@@ -110,8 +109,8 @@ describe("a server with a certificate", () => {
     const routes = [{ path: "/livez", access: "open", respond: () => ({ status: 200, body: "ok" }) } as const];
     const { port, lines } = await fixture.serve({ certificate, routes });
 
+    const { cert } = await certificate.current();
     const body = await new Promise<string>((resolve, reject) => {
-      const { cert } = certificate.current();
       const options = { host: "127.0.0.1", port, path: "/livez", ca: cert, servername: "localhost", agent: false };
       const headers = { host: "localhost" };
       request({ ...options, headers }, (response) => {
@@ -134,7 +133,7 @@ describe("a server with a certificate", () => {
 
   it("takes a renewed certificate without a restart, and not before both files belong together", async () => {
     const clock = new ManualClock();
-    const [before, after] = [pairFor("localhost", "before.example"), pairFor("localhost", "after.example")];
+    const [before, after] = [await pairFor("localhost", "before.example"), await pairFor("localhost", "after.example")];
     const certificate = write(before);
     const { port, lines } = await fixture.serve({ certificate, clock });
     expect(await shown(port, before.cert)).toMatchObject({ isTrusted: true });
@@ -154,7 +153,7 @@ describe("a server with a certificate", () => {
     const certificate = write({});
     const serving = fixture.serve({ certificate, clock });
     await clock.advance(1_000);
-    const pair = pairFor("localhost");
+    const pair = await pairFor("localhost");
     write(pair);
 
     await clock.advance(5_000);
@@ -171,7 +170,7 @@ describe("a server with a certificate", () => {
     for (let i = 0; i < 10; i++) idle.push(await fixture.open(port));
     for (const socket of idle) socket.on("error", () => {}).resume();
 
-    expect((await shown(port, certificate.current().cert)).isTrusted).toBe(true);
+    expect((await shown(port, (await certificate.current()).cert)).isTrusted).toBe(true);
 
     await until(() => (idle[0]?.destroyed === true ? true : undefined));
   });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { createSecureContext } from "node:tls";
 import type { Clock } from "../async/index.ts";
 import { KeelsonError, messageOf } from "../errors/index.ts";
-import { type KeyPair, selfSigned } from "./self-signed.ts";
+import type { KeyPair } from "./self-signed.ts";
 
 /** Where a server's certificate comes from. */
 export interface CertificateSource {
@@ -11,7 +11,7 @@ export interface CertificateSource {
    *
    * @throws KeelsonError Unreadable if there is no certificate
    */
-  current(): KeyPair;
+  current(): KeyPair | Promise<KeyPair>;
 }
 
 /**
@@ -58,12 +58,13 @@ export class SelfSignedCertificate implements CertificateSource {
     this.#clock = clock;
   }
 
-  current(): KeyPair {
+  async current(): Promise<KeyPair> {
     const now = this.#clock.now();
     if (this.#made === undefined || now > this.#made.until - RENEW_MS) {
       const until = now + VALID_MS;
+      const { selfSigned } = await import("./self-signed.ts");
       // Backdated by an hour to allow for clock skew.
-      this.#made = { pair: selfSigned({ names: this.#names, from: now - 3_600_000, until }), until };
+      this.#made = { pair: await selfSigned({ names: this.#names, from: now - 3_600_000, until }), until };
     }
     return this.#made.pair;
   }

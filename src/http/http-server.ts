@@ -79,7 +79,7 @@ export class HttpServer {
   async run(signal: AbortSignal): Promise<void> {
     const { clock = systemClock, log } = this.#options;
     while (!signal.aborted) {
-      const made = this.#create();
+      const made = await this.#create();
       const failure = made instanceof KeelsonError ? made : await listen(made, this.#options);
       if (!(made instanceof KeelsonError) && failure === undefined) {
         this.#server = made;
@@ -104,7 +104,7 @@ export class HttpServer {
   }
 
   /** Creates the server. Returns the error, instead of throwing it, if no certificate is available. */
-  #create(): Server | TlsServer | KeelsonError {
+  async #create(): Promise<Server | TlsServer | KeelsonError> {
     const timeout = this.#timeoutMs;
     const { certificate, maxConnections = MAX_CONNECTIONS } = this.#options;
     const connections = new Connections(maxConnections);
@@ -121,7 +121,7 @@ export class HttpServer {
       const server =
         certificate === undefined
           ? createServer(limits, onRequest)
-          : this.#createTls(certificate, { ...limits, handshakeTimeout: timeout }, onRequest);
+          : await this.#createTls(certificate, { ...limits, handshakeTimeout: timeout }, onRequest);
       server.maxRequestsPerSocket = 1000;
       server.on("connection", (socket: Socket) => connections.add(socket));
       // Disconnect idle clients, including a client that does not read its response.
@@ -133,16 +133,16 @@ export class HttpServer {
     }
   }
 
-  #createTls(
+  async #createTls(
     certificate: CertificateSource,
     limits: NonNullable<Parameters<typeof createTlsServer>[0]>,
     onRequest: (request: IncomingMessage, response: ServerResponse) => void,
-  ): TlsServer {
-    let pair = certificate.current();
+  ): Promise<TlsServer> {
+    let pair = await certificate.current();
     const server = createTlsServer({ ...limits, ...pair, minVersion: "TLSv1.2" }, onRequest);
-    const check = (): void => {
+    const check = async (): Promise<void> => {
       try {
-        const now = certificate.current();
+        const now = await certificate.current();
         if (now !== pair) {
           server.setSecureContext(now);
           this.#options.log.info("Serving HTTPS with a renewed certificate");
@@ -153,10 +153,10 @@ export class HttpServer {
         const message = "The certificate for HTTPS cannot be renewed: {error}; the previous one stays in use";
         this.#changeLog.report({ key: "certificate", level: "warn", message, fields: { error: messageOf(error) } });
       }
-      cancel = clock.after(CERTIFICATE_MS, check);
+      if (server.listening) cancel = clock.after(CERTIFICATE_MS, () => void check());
     };
     const { clock = systemClock } = this.#options;
-    let cancel = clock.after(CERTIFICATE_MS, check);
+    let cancel = clock.after(CERTIFICATE_MS, () => void check());
     server.on("close", () => cancel());
     return server;
   }
