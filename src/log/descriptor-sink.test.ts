@@ -102,6 +102,7 @@ describe("descriptorSink", () => {
     const script = `
       const { build } = await import(${JSON.stringify(import.meta.resolve("esbuild"))});
       const { outputFiles } = await build({ entryPoints: [${JSON.stringify(build)}], bundle: true, write: false, format: "esm", platform: "node" });
+      globalThis.require = (await import("node:module")).createRequire(${JSON.stringify(build)});
       const { descriptorSink } = await import("data:text/javascript," + encodeURIComponent(outputFiles[0].text));
       const sink = descriptorSink(1);
       process.stderr.write("ready");

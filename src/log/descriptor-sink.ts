@@ -1,4 +1,5 @@
-import { closeSync, constants, fstatSync, openSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync } from "node:fs";
+import boom, { type SonicBoom } from "sonic-boom";
 import { type Clock, systemClock } from "../async/index.ts";
 import { errorCode, type LineSink } from "./sink.ts";
 
@@ -12,79 +13,51 @@ const LAST_OFFER_MS = 5;
 
 /**
  * A non-blocking sink on an open file descriptor (1 for stdout). If a pipe is full, up to 1 MiB is buffered in memory.
- * If the reader closes the pipe (EPIPE), the sink stops permanently. On a full disk, lines are dropped until there is
- * space.
+ * If the reader closes the pipe (EPIPE), the sink stops permanently. A full disk is treated like a full pipe.
  */
 export function descriptorSink(descriptor: number, clock: Clock = systemClock): LineSink {
   return new DescriptorSink(descriptor, clock);
 }
 
 class DescriptorSink implements LineSink {
-  readonly #descriptor: number;
-  readonly #isOwn: boolean;
-  readonly #clock: Clock;
-  #waiting: Buffer[] = [];
-  #bytes = 0;
-  #isOpen = true;
+  readonly #own: number | undefined;
+  readonly #stream: SonicBoom;
+  #state: "flowing" | "full" | "failing" | "closed" = "flowing";
   #cancelOffer: (() => void) | undefined;
 
   constructor(descriptor: number, clock: Clock) {
-    const own = reopened(descriptor);
-    this.#descriptor = own ?? descriptor;
-    this.#isOwn = own !== undefined;
-    this.#clock = clock;
+    this.#own = reopened(descriptor);
+    // Without `retryEAGAIN`, a full pipe would block this thread.
+    const options = { fd: this.#own ?? descriptor, sync: true, maxLength: MAX_WAITING, retryEAGAIN: () => false };
+    this.#stream = new boom.SonicBoom(options);
+    this.#stream.on("drop", () => {
+      this.#state = "failing";
+    });
+    this.#stream.on("error", (error) => {
+      if (errorCode(error) === "EPIPE") return this.#end();
+      this.#state = errorCode(error) === "EAGAIN" ? "full" : "failing";
+      this.#cancelOffer?.();
+      if (this.#state === "full") this.#cancelOffer = clock.after(OFFER_MS, () => this.write(""));
+    });
   }
 
   write(line: string): boolean {
-    if (!this.#isOpen) return false;
-    const bytes = Buffer.from(line);
-    this.#flush();
-    if (this.#bytes + bytes.length > MAX_WAITING) return false;
-    this.#waiting.push(bytes);
-    this.#bytes += bytes.length;
-    return this.#flush();
+    if (this.#state === "closed") return false;
+    this.#state = "flowing";
+    this.#stream.write(line);
+    return ["flowing", "full"].includes(this.#state);
   }
 
   close(): void {
-    for (let offer = 0; offer < LAST_OFFERS && this.#isOpen && this.#bytes > 0; offer += 1) {
-      if (offer > 0) pause(LAST_OFFER_MS);
-      this.#flush();
-    }
+    for (let offer = 0; offer < LAST_OFFERS && this.write("") && this.#state === "full"; offer += 1)
+      pause(LAST_OFFER_MS);
     this.#end();
-  }
-
-  /** Writes until the buffer is empty or the pipe is full. Returns false if buffered lines were lost. */
-  #flush(): boolean {
-    this.#cancelOffer?.();
-    this.#cancelOffer = undefined;
-    try {
-      for (let [next] = this.#waiting; next !== undefined; [next] = this.#waiting) {
-        const written = writeSync(this.#descriptor, next);
-        this.#bytes -= written;
-        if (written < next.length) this.#waiting[0] = next.subarray(written);
-        else this.#waiting.shift();
-      }
-      return true;
-    } catch (error) {
-      return this.#afterFailure(errorCode(error));
-    }
-  }
-
-  #afterFailure(code: string | undefined): boolean {
-    if (code === "EAGAIN") {
-      this.#cancelOffer = this.#clock.after(OFFER_MS, () => this.#flush());
-      return true;
-    }
-    this.#waiting = [];
-    this.#bytes = 0;
-    if (code === "EPIPE") this.#end();
-    return false;
   }
 
   #end(): void {
     this.#cancelOffer?.();
-    if (this.#isOpen && this.#isOwn) closeSync(this.#descriptor);
-    this.#isOpen = false;
+    if (this.#state !== "closed" && this.#own !== undefined) closeSync(this.#own);
+    this.#state = "closed";
   }
 }
 
