@@ -61,7 +61,27 @@ const LAYERS = {
 };
 
 // All npm packages are devDependencies: the published package needs none, because the build bundles these.
-const BUNDLED = ["@exodus/bytes", "@peculiar/x509", "leven", "minimatch", "semver", "@types/semver", "shlex", "sonic-boom", "tar", "yaml", "commander", "diff", "ignore", "js-yaml", "picocolors", "prom-client", "re2js", "socks", "valibot"];
+const BUNDLED = [
+  "@exodus/bytes",
+  "@peculiar/x509",
+  "leven",
+  "minimatch",
+  "semver",
+  "@types/semver",
+  "shlex",
+  "sonic-boom",
+  "tar",
+  "yaml",
+  "commander",
+  "diff",
+  "ignore",
+  "js-yaml",
+  "picocolors",
+  "prom-client",
+  "re2js",
+  "socks",
+  "valibot",
+];
 
 const TESTS = "[.](test|case)[.]ts$";
 

@@ -10,9 +10,9 @@ export { abortError, fired, linkedController, throwIfAborted, waitFor, withTimeo
 export { Backoff, type BackoffOptions } from "./backoff.ts";
 export { type Clock, systemClock } from "./clock.ts";
 export { formatDuration, millisecondsOf } from "./duration.ts";
-export { killGroup } from "./kill-group.ts";
 export { Limiter } from "./limiter.ts";
 export { ManualClock } from "./manual-clock.ts";
+export { type ProcessEnd, runProcess } from "./run-process.ts";
 export { Signal } from "./signal.ts";
 export { Singleflight } from "./singleflight.ts";
 export { type Heartbeat, type LoopState, Watchdog } from "./watchdog.ts";

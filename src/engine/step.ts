@@ -1,4 +1,4 @@
-import { type DriftedField, type FieldOwner, holdsData, type ObjectRef } from "../object/index.ts";
+import { type DriftedField, type FieldOwner, holdsData, listSome, type ObjectRef } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
 import type { LiveRecord } from "./live/record.ts";
 import { type Finding, isBrief, isHolding } from "./prune/finding.ts";
@@ -263,9 +263,7 @@ const SHOWN_FIELDS = 3;
 /** Describes drifted fields and their managers. Long values are truncated. */
 export function describeDrift(fields: readonly DriftedField[]): string {
   if (fields.length === 0) return "Keelson's entry in managedFields was changed";
-  const shown = fields.slice(0, SHOWN_FIELDS).map(describeField);
-  const more = fields.length - shown.length;
-  return more > 0 ? `${shown.join(", ")} and ${more} more` : shown.join(", ");
+  return listSome(fields.map(describeField), SHOWN_FIELDS);
 }
 
 function describeField(field: DriftedField): string {

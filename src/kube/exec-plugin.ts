@@ -1,6 +1,5 @@
-import { spawn } from "node:child_process";
-import { abortError, type Clock } from "../async/index.ts";
-import { KeelsonError, messageOf } from "../errors/index.ts";
+import { type Clock, runProcess } from "../async/index.ts";
+import { KeelsonError } from "../errors/index.ts";
 import { isJsonObject } from "../object/index.ts";
 import type { ExecPlugin } from "./cluster-config.ts";
 import { parseClientYaml } from "./kubeconfig-yaml.ts";
@@ -46,7 +45,7 @@ export async function runExecPlugin(
   return parseCredential(output, plugin);
 }
 
-function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<string> {
+async function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<string> {
   const { timeoutMs = TIMEOUT_MS } = login;
   const interactive = login.hasTerminal === true && plugin.interactiveMode !== "Never";
   const request = {
@@ -54,62 +53,33 @@ function run(plugin: ExecPlugin, clock: Clock, login: LoginOptions): Promise<str
     apiVersion: plugin.apiVersion,
     spec: { ...(plugin.cluster !== undefined && { cluster: plugin.cluster }), interactive },
   };
-  return new Promise((resolve, reject) => {
-    const child = spawn(plugin.command, [...plugin.args], {
+  const end = await runProcess(
+    {
+      program: plugin.command,
+      args: plugin.args,
       env: { ...plugin.env, KUBERNETES_EXEC_INFO: JSON.stringify(request) },
-      stdio: interactive ? ["inherit", "pipe", "inherit"] : ["ignore", "pipe", "pipe"],
-      signal: login.signal,
-    });
-    let stdout = "";
-    let stderr = "";
-    let killedFor: string | undefined;
-    const kill = (why: string): void => {
-      killedFor = why;
-      child.kill("SIGKILL");
-      // Close the pipes too, because a child process of the plugin could keep them open forever.
-      child.stdout?.destroy();
-      child.stderr?.destroy();
-    };
-    const cancelTimeout = clock.after(timeoutMs, () => kill(`timed out after ${timeoutMs / 1000} s`));
-    child.stdout?.setEncoding("utf8").on("data", (text: string) => {
-      stdout += text;
-      if (stdout.length > MAX_OUTPUT) kill("printed too much output");
-    });
-    child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-      stderr = (stderr + text).slice(-MAX_STDERR);
-      for (const line of printable(text).split("\n")) if (line !== "") login.onOutput?.(line);
-    });
-    // On success, do not wait for the "close" event, which fires only after all pipes are closed. A browser that the plugin
-    // started can keep stderr open.
-    const finish = (): void => {
-      if (child.exitCode !== 0 || child.stdout?.readableEnded !== true) return;
-      cancelTimeout();
-      resolve(stdout);
-    };
-    child.once("exit", finish).stdout?.once("end", finish);
-    child.once("error", (error) => {
-      cancelTimeout();
-      reject(login.signal?.aborted ? abortError() : failure(plugin, startFailure(error, plugin)));
-    });
-    child.once("close", (code, signal) => {
-      cancelTimeout();
-      if (killedFor !== undefined) return reject(failure(plugin, killedFor));
-      if (code === 0) return resolve(stdout);
-      const stderrText = printable(stderr);
-      reject(
-        failure(
-          plugin,
-          `failed with ${code === null ? signal : `exit code ${code}`}${stderrText && `: ${stderrText}`}`,
-        ),
-      );
-    });
-  });
+      timeoutMs,
+      clock,
+      maxOutputBytes: MAX_OUTPUT,
+      hasTerminal: interactive,
+      leavesChildren: true,
+      onErrorOutput(text) {
+        for (const line of printable(text).split("\n")) if (line !== "") login.onOutput?.(line);
+      },
+    },
+    login.signal,
+  );
+  if (end.kind === "not-started") throw failure(plugin, startFailure(end.errno, plugin));
+  if (end.kind === "timed-out") throw failure(plugin, `timed out after ${timeoutMs / 1000} s`);
+  if (end.kind !== "exited") throw failure(plugin, "printed too much output");
+  if (end.code === 0) return end.stdout.toString();
+  const stderr = printable(end.stderr.slice(-MAX_STDERR));
+  throw failure(plugin, `failed with ${end.signal ?? `exit code ${end.code}`}${stderr && `: ${stderr}`}`);
 }
 
-function startFailure(error: Error, plugin: ExecPlugin): string {
-  const isMissing = "code" in error && error.code === "ENOENT";
-  const hint = isMissing && plugin.installHint !== undefined ? `: ${printable(plugin.installHint)}` : "";
-  return isMissing ? `is not installed${hint}` : `cannot be started: ${messageOf(error)}`;
+function startFailure(errno: string | undefined, { installHint }: ExecPlugin): string {
+  if (errno !== "ENOENT") return `cannot be started: ${errno}`;
+  return `is not installed${installHint === undefined ? "" : `: ${printable(installHint)}`}`;
 }
 
 function parseCredential(output: string, plugin: ExecPlugin): PluginCredential {

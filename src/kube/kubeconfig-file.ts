@@ -1,9 +1,10 @@
 import { readFile } from "node:fs/promises";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { KeelsonError, messageOf } from "../errors/index.ts";
+import { decodeFile } from "../object/index.ts";
 import type { AuthProvider } from "./cluster-config.ts";
 import { Fields } from "./kubeconfig-fields.ts";
-import { decodeKubeconfig, parseClientYaml } from "./kubeconfig-yaml.ts";
+import { parseClientYaml } from "./kubeconfig-yaml.ts";
 
 /** `clusters[].cluster`. Absent strings are ""; paths are absolute. */
 export interface ClusterEntry {
@@ -96,7 +97,7 @@ export const NO_USER: UserEntry = {
 export async function readKubeconfig(path: string): Promise<Kubeconfig | undefined> {
   let text: string;
   try {
-    text = decodeKubeconfig(await readFile(path));
+    text = decodeFile(await readFile(path));
   } catch (error) {
     if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
     throw new KeelsonError("InvalidKubeconfig", `${path}: cannot be read: ${messageOf(error)}`, { cause: error });

@@ -3,10 +3,11 @@ import { access, chown, constants, readFile, realpath, rename, rm, stat, writeFi
 import { dirname } from "node:path";
 import { dump } from "js-yaml";
 import { KeelsonError } from "../errors/index.ts";
+import { decodeFile } from "../object/index.ts";
 import type { AuthProvider } from "./cluster-config.ts";
 import { Fields } from "./kubeconfig-fields.ts";
 import { parseKubeconfig, readKubeconfig } from "./kubeconfig-file.ts";
-import { decodeKubeconfig, parseClientYaml } from "./kubeconfig-yaml.ts";
+import { parseClientYaml } from "./kubeconfig-yaml.ts";
 
 type Config = AuthProvider["config"];
 
@@ -30,7 +31,7 @@ export async function updateAuthProvider(
   // the lock file behind.
   await writeFile(`${file}.lock`, "", { flag: "wx" });
   try {
-    await replaceFile(path, withConfig(decodeKubeconfig(await readFile(path)), { ...provider, config }));
+    await replaceFile(path, withConfig(decodeFile(await readFile(path)), { ...provider, config }));
   } finally {
     await rm(`${file}.lock`, { force: true });
   }

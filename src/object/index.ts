@@ -10,9 +10,10 @@
  *
  * This module does not talk to a cluster and knows no schema.
  */
+
+export { abridged, listSome } from "./abridge.ts";
 export { detach } from "./detach.ts";
 export { digestOf, digestOfJson, sha256 } from "./digest.ts";
-export { editDistance } from "./edit-distance.ts";
 export { type FieldChange, type FieldDiffOptions, fieldDiff } from "./field-diff.ts";
 export { type FieldPath, formatPath, type PathStep } from "./field-path.ts";
 export { gunzipOptions } from "./gunzip-options.ts";
@@ -124,6 +125,7 @@ export {
   refKey,
   refOf,
 } from "./ref.ts";
+export { decodeFile, encodingOf } from "./text.ts";
 export type {
   Digest,
   GroupKind,

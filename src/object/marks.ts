@@ -1,4 +1,4 @@
-import { editDistance } from "./edit-distance.ts";
+import editDistance from "leven";
 import type { FieldPath } from "./field-path.ts";
 import { isJsonObject } from "./json.ts";
 import { fieldOf } from "./json-value.ts";

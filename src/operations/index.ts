@@ -21,7 +21,6 @@ export { add } from "./add/add.ts";
 export { type AddedFile, type ChartTools, chartArchive } from "./add/chart.ts";
 export { ChartOrigins, ORIGIN_ANNOTATION } from "./add/chart-origin.ts";
 export { describeClearSecret, isEncrypted } from "./add/clear-secrets.ts";
-export { descriptorTree } from "./add/descriptor.ts";
 export { FileRoot } from "./add/file-root.ts";
 export { install } from "./add/files.ts";
 export { withChanges } from "./add/kustomization-edit.ts";
@@ -32,6 +31,7 @@ export { type Placed, type Placing, placeChart, placeResources } from "./add/pla
 export { isExact } from "./add/place-chart.ts";
 export { COPIED, downloading, Placement } from "./add/placement.ts";
 export { downloadFile } from "./add/remote-file.ts";
+export { descriptorTree } from "./add/yaml-edit.ts";
 export { apply, applyPlan } from "./apply/apply.ts";
 export type { PassOptions, PassPorts } from "./apply/open-loop.ts";
 export { plan, planOffline } from "./apply/plan.ts";

@@ -1,12 +1,10 @@
-import { spawn } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
-import { abortError, killGroup, throwIfAborted } from "../async/index.ts";
+import { linkedController, runProcess } from "../async/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { Environment } from "../kube/index.ts";
 
 const MIB = 1024 * 1024;
 const MEMORY_POLL_MS = 20;
-const MAX_STDERR = MIB;
 
 /** A child process is killed if it exceeds any of these limits. */
 export interface Limits {
@@ -39,69 +37,36 @@ const INSTALL: Readonly<Record<ProgramName, string>> = {
 };
 
 /** Runs a program and returns its standard output. The process has ended when the promise settles. */
-export function runProgram(
+export async function runProgram(
   { name, command, args, cwd, env, limits }: Invocation,
   signal: AbortSignal,
 ): Promise<string> {
-  throwIfAborted(signal);
-  return new Promise((resolve, reject) => {
-    // The limits must cover the Helm that kustomize starts. A process group of their own lets one signal end both.
-    const startsHelm = args.includes("--enable-helm");
-    const child = spawn(command, args, { cwd, env, detached: startsHelm });
-    // Close the child's stdin. The stdio option "ignore" would have the same effect, but needs /dev/null.
-    child.stdin.destroy();
-    let [stdout, stderr] = ["", ""];
-    let failure: Error | undefined;
-    const kill = (error: Error): void => {
-      failure ??= error;
-      if (startsHelm) killGroup(child.pid);
-      child.kill("SIGKILL");
-      // Close the pipes too. If the program is a wrapper script, its own child processes would keep them open.
-      child.stdout.destroy();
-      child.stderr.destroy();
-    };
-    const exceeded = (what: string): void =>
-      kill(
-        new KeelsonError(
-          "LimitExceeded",
-          `${name} was killed because it ${what}: check the package for a runaway loop`,
-        ),
-      );
-    const onAbort = (): void => kill(abortError(signal));
-    const deadline = setTimeout(() => exceeded(`ran longer than ${limits.timeMs / 1000} s`), limits.timeMs);
-    const poll = setInterval(() => {
-      const processes = [child.pid, ...(startsHelm ? childrenOf(child.pid) : [])];
-      if (processes.some((pid) => residentBytes(pid) > limits.residentBytes))
-        exceeded(`used more than ${limits.residentBytes / MIB} MiB of memory`);
+  const exceeded = (what: string): KeelsonError =>
+    new KeelsonError("LimitExceeded", `${name} was killed because it ${what}: check the package for a runaway loop`);
+  // The limits must cover the Helm that kustomize starts.
+  const isGroup = args.includes("--enable-helm");
+  const { controller, unlink } = linkedController(signal);
+  let poll: NodeJS.Timeout | undefined;
+  const onStart = (pid: number | undefined): void => {
+    poll = setInterval(() => {
+      if ([pid, ...(isGroup ? childrenOf(pid) : [])].some((each) => residentBytes(each) > limits.residentBytes))
+        controller.abort(exceeded(`used more than ${limits.residentBytes / MIB} MiB of memory`));
     }, MEMORY_POLL_MS);
-    signal.addEventListener("abort", onAbort);
-    process.prependOnceListener("exit", onAbort);
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      stdout += text;
-      if (stdout.length > limits.outputBytes) exceeded(`printed more than ${limits.outputBytes / MIB} MiB`);
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      if (stderr.length < MAX_STDERR) stderr += text;
-    });
-    child.on("error", (error: NodeJS.ErrnoException) => {
-      failure ??= new KeelsonError("Unreadable", `cannot run ${command} (${error.code}): ${INSTALL[name]}`);
-    });
-    child.on("close", (code, killedBy) => {
-      clearTimeout(deadline);
-      clearInterval(poll);
-      signal.removeEventListener("abort", onAbort);
-      process.off("exit", onAbort);
-      if (failure === undefined && code === 0) resolve(stdout);
-      else
-        reject(
-          failure ??
-            new KeelsonError(
-              "InvalidTemplate",
-              `${name}: ${errorIn(stderr) || `ended with ${killedBy ?? `exit code ${code}`}`}`,
-            ),
-        );
-    });
-  });
+  };
+  const bounds = { timeoutMs: limits.timeMs, maxOutputBytes: limits.outputBytes };
+  try {
+    const end = await runProcess({ program: command, args, cwd, env, isGroup, onStart, ...bounds }, controller.signal);
+    if (end.kind === "not-started")
+      throw new KeelsonError("Unreadable", `cannot run ${command} (${end.errno}): ${INSTALL[name]}`);
+    if (end.kind === "timed-out") throw exceeded(`ran longer than ${limits.timeMs / 1000} s`);
+    if (end.kind !== "exited") throw exceeded(`printed more than ${limits.outputBytes / MIB} MiB`);
+    if (end.code === 0) return end.stdout.toString();
+    const why = errorIn(end.stderr) || `ended with ${end.signal ?? `exit code ${end.code}`}`;
+    throw new KeelsonError("InvalidTemplate", `${name}: ${why}`);
+  } finally {
+    clearInterval(poll);
+    unlink();
+  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { isAborted, KeelsonError, messageOf } from "../errors/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
-import { parseApiVersion } from "../object/index.ts";
+import { abridged, parseApiVersion } from "../object/index.ts";
 import { loadDirectoryOnce } from "../source/index.ts";
 
 const MANAGER = "keelson-sandbox";
@@ -70,6 +70,5 @@ async function applyObject(client: KubeClient, object: ManifestObject, signal: A
 }
 
 function notLoaded(root: string, lines: readonly string[]): KeelsonError {
-  const more = lines.length > SHOWN ? [`and ${lines.length - SHOWN} more`] : [];
-  return new KeelsonError("InvalidManifest", [`cannot load ${root}:`, ...lines.slice(0, SHOWN), ...more].join("\n  "));
+  return new KeelsonError("InvalidManifest", [`cannot load ${root}:`, ...abridged(lines, SHOWN)].join("\n  "));
 }

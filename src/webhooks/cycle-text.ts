@@ -1,4 +1,4 @@
-import { describeRef } from "../object/index.ts";
+import { describeRef, listSome } from "../object/index.ts";
 import { NAMESPACE_NAME_LABEL, REQUEST_SECONDS } from "./blockers.ts";
 import type { Cycle } from "./cycles.ts";
 
@@ -30,8 +30,7 @@ function victimsOf(blocked: Cycle["blocked"]): readonly string[] {
     const all = blocked.flatMap((write) =>
       write.purpose === purpose && "workload" in write ? describeRef(write.workload) : [],
     );
-    const more = all.length - SHOWN_WORKLOADS;
-    return all.slice(0, SHOWN_WORKLOADS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+    return listSome(all, SHOWN_WORKLOADS);
   };
   const namespaces = (purpose: string): string =>
     [...new Set(blocked.flatMap((write) => (write.purpose === purpose ? write.namespace : [])))].join(" and ");

@@ -1,7 +1,7 @@
 // What to do if a webhook that cannot be called refuses a request. Pure.
 
 import { shellQuote } from "../log/index.ts";
-import { describeRef, fieldOf, type KubeObject, refOf } from "../object/index.ts";
+import { describeRef, fieldOf, type KubeObject, listSome, refOf } from "../object/index.ts";
 import { itemsOf, type Webhook, webhooksIn } from "./configuration.ts";
 
 /**
@@ -73,8 +73,7 @@ function coveredBy(webhooks: readonly Webhook[]): string {
     .flatMap(({ rules }) => rules)
     .flatMap((rule) => itemsOf(fieldOf(rule, "resources")).map((name) => resourceText(String(name), rule)));
   const all = [...new Set(names)];
-  const more = all.length - SHOWN_RESOURCES;
-  return all.slice(0, SHOWN_RESOURCES).join(", ") + (more > 0 ? ` and ${more} more resources` : "");
+  return listSome(all, SHOWN_RESOURCES, "resources");
 }
 
 function resourceText(name: string, rule: unknown): string {

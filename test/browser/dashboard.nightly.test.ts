@@ -135,7 +135,7 @@ if (chromium.kind === "missing") {
         .getByRole("region", { name: "Timeline" })
         .locator(".entry", { hasText: "Drift reverted" })
         .first();
-      expect(await entry.locator(".change-before").textContent()).toContain("drifted");
+      expect(await entry.locator(".change-before").textContent()).toContain("***");
     });
 
     it("never exposes a Secret's values", async () => {

@@ -1,3 +1,4 @@
+import { listSome } from "../../object/index.ts";
 import type { Command } from "../command.ts";
 import { wrapText } from "../terminal/wrap-text.ts";
 import type { CommandFlag } from "./command-flags.ts";
@@ -23,9 +24,8 @@ export function foldedHelp(folded: readonly CommandFlag[], commandLine: string):
   const lines = (["setting", "kubectl"] as const).map((kind) => {
     const names = folded.filter(({ target }) => target === kind).map(({ name }) => `--${name}`);
     if (names.length === 0) return "";
-    const rest = names.length > NAMED ? ` and ${names.length - NAMED} more` : "";
     const label = kind === "setting" ? "Settings" : "Cluster";
-    return wrapText(`${label}: ${names.slice(0, NAMED).join(", ")}${rest}`, { columns: 80, indent: 2 });
+    return wrapText(`${label}: ${listSome(names, NAMED)}`, { columns: 80, indent: 2 });
   });
   return `\nShared flags ("${commandLine} ${HELP_ALL}" describes them):\n${lines.join("").trimEnd()}`;
 }

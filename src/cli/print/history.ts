@@ -1,6 +1,6 @@
 import type { RevisionSummary } from "../../history/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { describeRef } from "../../object/index.ts";
+import { describeRef, listSome } from "../../object/index.ts";
 import type { HistoryReport, RevisionDiffReport, RevisionReport } from "../../operations/index.ts";
 import { artifactLabel, describeArtifact, shortArtifact } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
@@ -88,8 +88,7 @@ function rowsOfAddon({ revisions }: HistoryReport): readonly TableRow[] {
 }
 
 function resultOf({ result, failed, failedAddons: [first, ...others] = [], incomplete }: RevisionSummary): string {
-  const except =
-    first === undefined ? "" : `; ${first}${others.length === 0 ? "" : ` and ${others.length} more`} failed`;
+  const except = first === undefined ? "" : `; ${listSome([first, ...others], 1)} failed`;
   return `${failed === 0 ? result : `${failed} failed`}${except}${incomplete === undefined ? "" : "; incomplete"}`;
 }
 

@@ -1,6 +1,6 @@
 import { DATA_WARNINGS } from "../../controllers/addon/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { describeRef, holdsData, type ObjectRef } from "../../object/index.ts";
+import { abridged, describeRef, holdsData, type ObjectRef } from "../../object/index.ts";
 import type { PlanReport, StepReport } from "../../operations/index.ts";
 import { countOf, formatSummary } from "../terminal/table.ts";
 import { append, type PlanGroup } from "./plan-groups.ts";
@@ -155,7 +155,7 @@ function imageChanges(steps: readonly StepReport[]): readonly string[] {
 }
 
 function firstOf(lines: readonly string[]): readonly string[] {
-  return lines.length <= MAX_LINES + 1 ? lines : [...lines.slice(0, MAX_LINES), `and ${lines.length - MAX_LINES} more`];
+  return lines.length <= MAX_LINES + 1 ? lines : abridged(lines, MAX_LINES);
 }
 
 /** Formats the totals, such as `3 apply, 120 unchanged; 1 workload restarts`. */

@@ -10,7 +10,7 @@ import {
 } from "../../controllers/addon/index.ts";
 import { appearanceOfAddon } from "../../dashboard/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { describeRef } from "../../object/index.ts";
+import { abridged, describeRef } from "../../object/index.ts";
 import { addonOfItem, type OmittedReport, statusOfAddon } from "../../operations/index.ts";
 import { artifactLabel, describeArtifact } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
@@ -217,9 +217,7 @@ function printCauses(
   const print = (texts: readonly string[], maxLines?: number): string =>
     texts.map((text) => wrapText(text, { columns, indent: 2, maxLines })).join("");
   const whole = print(causes.flat());
-  const firsts = causes.flatMap((list) =>
-    list.length > SHORT.causes + 1 ? [...list.slice(0, SHORT.causes), `and ${list.length - SHORT.causes} more`] : list,
-  );
+  const firsts = causes.flatMap((list) => (list.length > SHORT.causes + 1 ? abridged(list, SHORT.causes) : list));
   const text = isWhole ? whole : print(firsts, SHORT.lines);
   const rows = [...steps, ...(text === whole ? [] : [details])];
   return (

@@ -10,11 +10,14 @@ afterEach(() => stop.abort());
 
 /** A fake Pod that serves HTTPS with a self-signed certificate and echoes each request. */
 async function startPod(): Promise<number> {
-  const server = createServer(new SelfSignedCertificate(["pod"], systemClock).current(), async (request, response) => {
-    let body = "";
-    for await (const part of request) body += part;
-    response.end(`${request.method} ${request.url} ${request.headers.host} ${body}`);
-  });
+  const server = createServer(
+    await new SelfSignedCertificate(["pod"], systemClock).current(),
+    async (request, response) => {
+      let body = "";
+      for await (const part of request) body += part;
+      response.end(`${request.method} ${request.url} ${request.headers.host} ${body}`);
+    },
+  );
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   stop.signal.addEventListener("abort", () => server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;

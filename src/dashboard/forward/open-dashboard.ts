@@ -1,9 +1,8 @@
-import { spawn } from "node:child_process";
-import { systemClock } from "../../async/index.ts";
+import { linkedController, runProcess, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
-import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
+import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
 import { kubeLease } from "../../leader-election/index.ts";
 import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
@@ -128,29 +127,26 @@ function flagsOf({ kubeconfig, context, cluster, user }: KubeconfigFlags): reado
   return flags.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}=${value}`]));
 }
 
-function forward(
+async function forward(
   { namespace, name, port }: DashboardPod,
   flags: KubeconfigFlags,
   { onForwarded, io }: { readonly onForwarded: (port: number) => Promise<void>; readonly io: OperationIo },
 ): Promise<void> {
   const args = ["port-forward", ...flagsOf(flags), `--namespace=${namespace}`, `pod/${name}`, `:${port}`];
-  return new Promise((resolve, reject) => {
-    const child = spawn("kubectl", args, { env: io.environment, stdio: ["ignore", "pipe", "pipe"], signal: io.signal });
-    let errors = "";
-    child.stdout.setEncoding("utf8").on("data", (text: string) => {
-      const local = /127\.0\.0\.1:(\d+) ->/.exec(text)?.[1];
-      if (local !== undefined) onForwarded(Number(local)).catch(reject);
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      errors = (errors + text).slice(-1_000);
-    });
-    child.on("error", (error) => {
-      if (io.signal.aborted) resolve();
-      else reject(new KeelsonError("NotFound", `kubectl, which forwards the port, cannot be run: ${messageOf(error)}`));
-    });
-    child.on("exit", () => {
-      if (io.signal.aborted) resolve();
-      else reject(new KeelsonError("Unreachable", `kubectl port-forward pod/${name} ended: ${errors.trim()}`));
-    });
-  });
+  const { controller, unlink } = linkedController(io.signal);
+  const onOutput = (chunk: Buffer): void => {
+    const local = /127\.0\.0\.1:(\d+) ->/.exec(chunk.toString())?.[1];
+    if (local !== undefined) onForwarded(Number(local)).catch((error: unknown) => controller.abort(error));
+  };
+  try {
+    const end = await runProcess({ program: "kubectl", args, env: io.environment, onOutput }, controller.signal);
+    if (end.kind === "not-started")
+      throw new KeelsonError("NotFound", `kubectl, which forwards the port, cannot be run: ${end.errno}`);
+    const why = end.kind === "exited" ? end.stderr.slice(-1_000).trim() : "";
+    throw new KeelsonError("Unreachable", `kubectl port-forward pod/${name} ended: ${why}`);
+  } catch (error) {
+    if (!io.signal.aborted) throw controller.signal.reason ?? error;
+  } finally {
+    unlink();
+  }
 }

@@ -8,6 +8,7 @@ import {
   groupKindKey,
   type JsonObject,
   type KubeObject,
+  listSome,
   refOf,
 } from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
@@ -87,8 +88,7 @@ function noteLoss(lost: Map<string, readonly string[]>, object: KubeObject, path
 }
 
 function firstOf(names: readonly string[]): string {
-  const shown = names.toSorted().slice(0, NAMED).join(", ");
-  return names.length > NAMED ? `${shown} and ${names.length - NAMED} more` : shown;
+  return listSome(names.toSorted(), NAMED);
 }
 
 /** The schema changes that may drop values from stored objects, keyed by the API version to use for listing those objects. */

@@ -6,6 +6,7 @@ import {
   groupKindKey,
   isCustomResource,
   type KubeObject,
+  listSome,
   type ObjectRef,
   type OwnerReference,
   parseApiVersion,
@@ -34,11 +35,8 @@ const NAMED = 5;
 
 /** Names the first few objects, and counts the rest. */
 export function describeSome(keys: readonly string[]): string {
-  const names = keys
-    .toSorted()
-    .slice(0, NAMED)
-    .map((key) => describeRef(parseRefKey(key)));
-  return `${names.join(", ")}${keys.length > NAMED ? ` and ${keys.length - NAMED} more` : ""}`;
+  const names = keys.toSorted().map((key) => describeRef(parseRefKey(key)));
+  return listSome(names, NAMED);
 }
 
 /** Whether deleting an object of this kind also deletes other objects: true for a Namespace and a CRD. */

@@ -1,3 +1,4 @@
+import { encodingOf } from "../../object/index.ts";
 import type { InvalidDocument } from "./document.ts";
 
 /** A successfully decoded part of a file. */
@@ -20,11 +21,6 @@ export function decodeText(source: string | Uint8Array): readonly (TextPart | In
   return encoding === "utf-8"
     ? decodeApart(source)
     : [badBytes("", `the file is not valid ${encoding.toUpperCase()}`, 1)];
-}
-
-function encodingOf(bytes: Uint8Array): "utf-8" | "utf-16le" | "utf-16be" {
-  if (bytes[0] === 0xff && bytes[1] === 0xfe) return "utf-16le";
-  return bytes[0] === 0xfe && bytes[1] === 0xff ? "utf-16be" : "utf-8";
 }
 
 function decode(bytes: Uint8Array, encoding: string): string | undefined {

@@ -11,7 +11,6 @@ import { type ChartMetadata, ChartOrigins, metadataOf } from "./chart-origin.ts"
 import { pinnedReference, splitOciChart } from "./chart-registry.ts";
 import { isDowngrade } from "./chart-versions.ts";
 import { type CurrentChart, currentChart, currentVersion, requireSuccessor } from "./current-chart.ts";
-import { descriptorTree } from "./descriptor.ts";
 import { writeForEnvironment } from "./environment.ts";
 import { type Input, isChart, readInputs, rejected } from "./inputs.ts";
 import { addKustomization, isKustomization, mayLackDownloads, type Surroundings } from "./kustomization.ts";
@@ -25,6 +24,7 @@ import {
   writePackage,
 } from "./package.ts";
 import { markNewPackage } from "./prune-mark.ts";
+import { descriptorTree } from "./yaml-edit.ts";
 
 /**
  * Runs `keelson add`: copies files into a package's folder, and creates or updates its `keelson.yaml`. Everything is

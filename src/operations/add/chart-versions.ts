@@ -1,5 +1,9 @@
 // Compares the versions of charts.
 
+import type { SemVer } from "semver";
+import coerce from "semver/functions/coerce.js";
+import gt from "semver/functions/gt.js";
+
 const VERSION = /^v?\d+(?:\.\d+){0,2}(?:-[\w.-]+)?(?:\+[\w.-]+)?$/;
 /** Helm requires all three numbers in a tag, so that a date or a commit is not taken for a version. */
 const TAG = /^v?\d+\.\d+\.\d+/;
@@ -43,15 +47,8 @@ function majorOf(version: string): number {
   return Number.parseInt(version.replace(/^v/, ""), 10);
 }
 
-/** Whether a version is later than another, by the rules of semantic versioning. */
+/** Whether a version is later than another. Like Helm, it reads `1.2` as `1.2.0`. Any other text comes before all versions. */
 export function isLaterVersion(version: string, than: string): boolean {
-  const partsOf = (text: string): { readonly core: readonly number[]; readonly preRelease: string | undefined } => {
-    const [, core = "", preRelease] = /^v?([^-+]*)(?:-([^+]*))?/.exec(text) ?? [];
-    return { core: core.split(".").map(Number), preRelease };
-  };
-  const [a, b] = [partsOf(version), partsOf(than)];
-  const difference = [0, 1, 2].map((at) => (a.core[at] ?? 0) - (b.core[at] ?? 0)).find((each) => each !== 0);
-  if (difference !== undefined) return difference > 0;
-  if (a.preRelease === undefined || b.preRelease === undefined) return b.preRelease !== undefined;
-  return a.preRelease.localeCompare(b.preRelease, "en", { numeric: true }) > 0;
+  const read = (text: string): SemVer | string => coerce(text, { includePrerelease: true, loose: true }) ?? "0.0.0-0";
+  return gt(read(version), read(than), { loose: true });
 }

@@ -16,7 +16,6 @@ import {
 } from "../../source/index.ts";
 import type { Variant } from "../offline/environment-files.ts";
 import type { AddedFile, ChartTools } from "./chart.ts";
-import { withField } from "./descriptor.ts";
 import { FileRoot } from "./file-root.ts";
 import { changedFiles, install, removeEmptyFolders, removeUnused, staysInside } from "./files.ts";
 import { rejected } from "./inputs.ts";
@@ -85,8 +84,8 @@ export function mayLackDownloads(folder: string, name: string): boolean {
 function nextDescriptor(before: string | undefined, { name, namespace, mode }: AddOptions): string {
   const metadata = { name, namespace: "kube-system" };
   let text = before ?? dump({ apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata, spec: { kustomize: "." } });
-  if (namespace !== undefined) text = withField(text, ["metadata", "namespace"], namespace);
-  return mode === undefined ? text : withField(text, ["spec", "mode"], mode);
+  if (namespace !== undefined) text = withPath(text, ["metadata", "namespace"], namespace);
+  return mode === undefined ? text : withPath(text, ["spec", "mode"], mode);
 }
 
 /** The package's own files are rewritten where they are. */

@@ -6,9 +6,8 @@ import { readValues } from "../../manifest/index.ts";
 import { fieldOf, formatPath, isJsonObject, type JsonObject } from "../../object/index.ts";
 import { valueLeaves } from "../../source/index.ts";
 import type { AddedFile } from "./chart.ts";
-import { descriptorTree } from "./descriptor.ts";
 import { rejected } from "./inputs.ts";
-import { withPath } from "./yaml-edit.ts";
+import { descriptorTree, withPath } from "./yaml-edit.ts";
 
 /** The path of a field in a `keelson.yaml`, and the field's new value. */
 export type Field = readonly [path: readonly string[], value: unknown];

@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { dump } from "js-yaml";
 import { readDocuments } from "../../manifest/index.ts";
-import { fieldOf } from "../../object/index.ts";
+import { encodingOf, fieldOf } from "../../object/index.ts";
 import { DESCRIPTOR_API_VERSION, ENVIRONMENTS_FOLDER } from "../../source/index.ts";
 import type { Variant } from "../offline/environment-files.ts";
 import type { AddedFile } from "./chart.ts";
@@ -87,8 +87,8 @@ export function overrideFile(
  */
 function readAsSaved(file: string): { readonly text: string; readonly encode: (edited: string) => Buffer } {
   const bytes = readFileSync(file);
-  const [isUtf16, isSwapped] = [bytes[0] === 0xff || bytes[0] === 0xfe, bytes[0] === 0xfe];
-  const encoding = isUtf16 ? "utf16le" : "utf8";
+  const isSwapped = encodingOf(bytes) === "utf-16be";
+  const encoding = encodingOf(bytes) === "utf-8" ? "utf8" : "utf16le";
   const saved = (isSwapped ? Buffer.from(bytes).swap16() : bytes).toString(encoding);
   const mark = saved.startsWith("\ufeff") ? "\ufeff" : "";
   const text = `${saved.slice(mark.length).replaceAll("\r\n", "\n").replace(/\n$/, "")}\n`;

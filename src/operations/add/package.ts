@@ -11,12 +11,11 @@ import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE, type Descriptor, parseDescript
 import type { Variant } from "../offline/environment-files.ts";
 import type { AddedFile } from "./chart.ts";
 import { ORIGIN_ANNOTATION } from "./chart-origin.ts";
-import { descriptorTree, withField } from "./descriptor.ts";
 import { changedFiles, install, type KeptFile, removeUnused, staysInside } from "./files.ts";
 import { type Input, isChart, rejected } from "./inputs.ts";
 import type { OtherValues } from "./override-values.ts";
 import { listedManifests, versionOfPackage } from "./version.ts";
-import { withPath } from "./yaml-edit.ts";
+import { descriptorTree, withPath } from "./yaml-edit.ts";
 
 /** The arguments of `keelson add`. */
 export interface AddOptions {
@@ -111,7 +110,7 @@ export function writePackage(folder: string, content: Content, options: AddOptio
   const text =
     values.length === 0
       ? described
-      : withField(
+      : withPath(
           described,
           ["spec", "valuesFiles"],
           [...listed.filter((path) => !files.includes(path)), ...values.map(({ path }) => path)],
@@ -156,7 +155,7 @@ export function writePackage(folder: string, content: Content, options: AddOptio
 
 /** Records where a new chart comes from. */
 function withSource(text: string, { inputs, origin, reference }: Content): string {
-  if (reference !== undefined) return withField(text, ["spec", "chart"], reference);
+  if (reference !== undefined) return withPath(text, ["spec", "chart"], reference);
   return inputs.length === 0 ? text : withPath(text, ORIGIN_PATH, origin);
 }
 
@@ -201,9 +200,9 @@ function nextDescriptor(
   const [field, value] = chart === undefined ? (["manifests", files] as const) : (["chart", chart] as const);
   const metadata = { name, namespace: "kube-system" };
   let text = before ?? dump({ apiVersion: DESCRIPTOR_API_VERSION, kind: "Addon", metadata, spec: { [field]: value } });
-  if (namespace !== undefined) text = withField(text, ["metadata", "namespace"], namespace);
-  if (mode !== undefined) text = withField(text, ["spec", "mode"], mode);
-  return files.length === 0 ? text : withField(text, ["spec", field], value);
+  if (namespace !== undefined) text = withPath(text, ["metadata", "namespace"], namespace);
+  if (mode !== undefined) text = withPath(text, ["spec", "mode"], mode);
+  return files.length === 0 ? text : withPath(text, ["spec", field], value);
 }
 
 /** The paths of the manifest files, or of the chart archive, that a `keelson.yaml` lists. */

@@ -5,6 +5,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, isAbsolute, join, relative } from "node:path";
 import { isAborted } from "../../errors/index.ts";
+import { listSome } from "../../object/index.ts";
 import type { AddedFile } from "./chart.ts";
 import { downloadOf } from "./origin-record.ts";
 import { completeChart } from "./place-chart.ts";
@@ -100,7 +101,7 @@ async function resultOf(placement: Placement): Promise<Omit<Placed, "paths">> {
   const [first, ...others] = ignored.filter((path) => !includes || !isDownload(path));
   if (first !== undefined)
     notes.add(
-      `Git ignores ${first}${others.length === 0 ? "" : ` and ${others.length} more`} in the package: check for secrets, and commit the package with git add --force`,
+      `Git ignores ${listSome([first, ...others], 1)} in the package: check for secrets, and commit the package with git add --force`,
     );
   return { files: [...files].map(([path, bytes]) => ({ path, bytes })), notes: [...notes] };
 }

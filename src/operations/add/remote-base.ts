@@ -1,9 +1,8 @@
 // Checks out a folder of a Git repository that a kustomization names by its URL.
 
-import { execFile } from "node:child_process";
 import { appendFileSync, existsSync } from "node:fs";
 import { join } from "node:path";
-import { abortError } from "../../async/index.ts";
+import { runProcess } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { ChartTools } from "./chart.ts";
 
@@ -56,15 +55,13 @@ export async function checkOut(base: RemoteBase, folder: string, tools: ChartToo
 }
 
 /** Runs the user's Git, and returns its output. */
-export function runGit(args: readonly string[], { settings, signal }: ChartTools): Promise<string> {
+export async function runGit(args: readonly string[], { settings, signal }: ChartTools): Promise<string> {
   const inherited = Object.entries(settings.environment).filter(([name]) => !DROPPED.test(name));
   const env = { ...Object.fromEntries(inherited), GIT_TERMINAL_PROMPT: "0", LC_ALL: "C" };
-  return new Promise((resolve, reject) => {
-    execFile("git", args, { env, signal, timeout: GIT_WITHIN_MS }, (error, stdout, stderr) => {
-      if (error === null) return resolve(stdout);
-      const ending = error.code === "ENOENT" ? "it is not on PATH" : `it ended with ${error.signal ?? error.code}`;
-      const why = /^(?:fatal|error): (.*)/m.exec(stderr)?.[1] ?? ending;
-      reject(signal.aborted ? abortError(signal) : new KeelsonError("Unreadable", `git: ${why}`));
-    });
-  });
+  const end = await runProcess({ program: "git", args, env, timeoutMs: GIT_WITHIN_MS }, signal);
+  if (end.kind === "not-started") throw new KeelsonError("Unreadable", "git: it is not on PATH");
+  if (end.kind !== "exited") throw new KeelsonError("Unreadable", "git: it took too long, or printed too much");
+  if (end.code === 0) return end.stdout.toString();
+  const why = /^(?:fatal|error): (.*)/m.exec(end.stderr)?.[1] ?? `it ended with ${end.signal ?? end.code}`;
+  throw new KeelsonError("Unreadable", `git: ${why}`);
 }

@@ -1,22 +1,26 @@
-// Changes one field of a YAML document that a user maintains, and keeps their comments and layout.
-
-import { dump } from "js-yaml";
+// Changes one field of a YAML document that a user maintains, and keeps their comments.
+import { type Document, isCollection, isMap, isScalar, parseDocument } from "yaml";
+import { readDocuments } from "../../manifest/index.ts";
 import { digestOf, fieldOf, isJsonObject, type JsonObject, stringifyJson } from "../../object/index.ts";
-import { descriptorTree } from "./descriptor.ts";
+
+/** Parses the first YAML document of a `keelson.yaml`, without filling in defaults. */
+export function descriptorTree(text: string): unknown {
+  const [document] = readDocuments(text);
+  return document?.kind === "value" ? document.value : undefined;
+}
 
 /**
- * Sets the field at `path` in a YAML document, or removes the field if `value` is undefined. The edit is verified by
- * parsing the result. If that check fails, the whole document is reformatted.
+ * Sets the field at `path` in a YAML document. If `value` is undefined, removes the field, and the mappings that this leaves
+ * empty. If kubectl would read another result, as with an edited anchor, the whole document is written again.
  */
 export function withPath(text: string, path: readonly string[], value: unknown): string {
-  const tree = descriptorTree(text);
-  const wanted = changed(tree, path, value);
+  const wanted = changed(descriptorTree(text), path, value);
   const isWanted = (edit: string): boolean => digestOf(descriptorTree(edit) ?? null) === digestOf(wanted);
   if (isWanted(text)) return text;
   if (text.trimStart().startsWith("{")) return `${stringifyJson(wanted)}\n`;
-  const newline = text.includes("\r\n") ? "\r\n" : "\n";
-  const edit = `${editLines(text.replace(/\r?\n$/, "").split(newline), path, wanted).join(newline)}${newline}`;
-  return isWanted(edit) ? edit : `${linesOf(wanted, "").join(newline)}${newline}`;
+  const document = parse(text);
+  const edit = document.errors.length === 0 ? print(edited(document, path, wanted), text) : "";
+  return isWanted(edit) ? edit : print(edited(parse(""), [], wanted), text);
 }
 
 function changed(parent: unknown, [key = "", ...rest]: readonly string[], value: unknown): JsonObject {
@@ -26,39 +30,41 @@ function changed(parent: unknown, [key = "", ...rest]: readonly string[], value:
   return Object.fromEntries(entries.filter(([name]) => !isRemoved || name !== key)) as JsonObject;
 }
 
-/** Edits the lines of a block mapping, so that the entry for the first key of `path` matches `wanted`. */
-function editLines(
-  lines: readonly string[],
-  [key = "", ...rest]: readonly string[],
-  wanted: unknown,
-): readonly string[] {
-  const isContent = (line: string): boolean => !/^\s*(?:#|$)|^---/.test(line);
-  const indent = /^ */.exec(lines.find(isContent) ?? "")?.[0] ?? "";
-  const value = fieldOf(wanted, key);
-  const entry = value === undefined ? [] : linesOf({ [key]: value }, indent);
-  const start = lines.findIndex((line) =>
-    [key, `"${key}"`, `'${key}'`].some((name) => `${line} `.startsWith(`${indent}${name}: `)),
-  );
-  if (start < 0) return lines.toSpliced(lines.findLastIndex(isContent) + 1, 0, ...entry);
-  const next = lines.findIndex((line, at) => at > start && isContent(line) && !/^[ -]/.test(line.slice(indent.length)));
-  const end = lines.slice(0, next < 0 ? undefined : next).findLastIndex(isContent) + 1;
-  const head = lines[start] ?? "";
-  if (rest.length > 0 && value !== undefined && end > start + 1 && /:\s*(?:#.*)?$/.test(head))
-    return lines.toSpliced(start + 1, end - start - 1, ...editLines(lines.slice(start + 1, end), rest, value));
-  const comment = /\s+#[^"']*$/.exec(head)?.[0] ?? "";
-  return lines.toSpliced(start, end - start, ...entry.map((line, at) => (at === 0 ? line + comment : line)));
+/** New text is quoted if YAML 1.1 would read it as something else. Other scalars stay as they are written. */
+function parse(text: string): Document {
+  return parseDocument(text, { compat: "yaml-1.1", intAsBigInt: true, uniqueKeys: false });
 }
 
-/** Formats a mapping as YAML lines. Falls back to JSON, which is valid YAML, because js-yaml cannot write a bigint. */
-function linesOf(mapping: object, indent: string): readonly string[] {
-  const entries = Object.entries(mapping).flatMap(([key, value]) => {
-    try {
-      return dump({ [key]: value }, { lineWidth: -1 })
-        .replace(/\n$/, "")
-        .split("\n");
-    } catch {
-      return `${JSON.stringify(key)}: ${stringifyJson(value)}`;
-    }
-  });
-  return entries.map((line) => (line === "" ? line : indent + line));
+/** Gives the document the wanted value at the deepest part of `path` whose parent is a mapping in both. */
+function edited(document: Document, path: readonly string[], wanted: JsonObject): Document {
+  const wantedAt = (keys: readonly string[]): unknown => keys.reduce<unknown>(fieldOf, wanted);
+  const isOpen = (keys: readonly string[]): boolean =>
+    isMap(document.getIn(keys, true)) && isJsonObject(wantedAt(keys));
+  const closed = path.findIndex((_, at) => !isOpen(path.slice(0, at)));
+  const keys = closed < 0 ? path : path.slice(0, closed);
+  if (wantedAt(keys) === undefined) document.deleteIn(keys);
+  else
+    document.setIn(
+      keys,
+      inPlaceOf(document.getIn(keys, true), document.createNode(wantedAt(keys), { aliasDuplicateObjects: false })),
+    );
+  return document;
+}
+
+/** A new node keeps the comments of the one that it replaces, and a list its brackets. */
+function inPlaceOf(before: unknown, node: ReturnType<Document["createNode"]>): unknown {
+  if (!isScalar(before) && !isCollection(before)) return node;
+  const isFlow = isCollection(before) && isCollection(node) && before.flow === true && before.items.length > 0;
+  return Object.assign(
+    node,
+    { comment: before.comment, commentBefore: before.commentBefore },
+    isFlow && { flow: true },
+  );
+}
+
+function print(document: Document, like: string): string {
+  const indent = /^( +)[^\s#-]/m.exec(like)?.[1]?.length ?? 2;
+  const indentSeq = !/^( *)\S.*:\r?\n\1- /m.test(like);
+  const text = document.toString({ lineWidth: 0, indent, indentSeq, flowCollectionPadding: /[{[] \S/.test(like) });
+  return like.includes("\r\n") ? text.replaceAll("\n", "\r\n") : text;
 }

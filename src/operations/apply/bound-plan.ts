@@ -1,6 +1,6 @@
 import type { DesiredSet, Step } from "../../engine/index.ts";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import { type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../../object/index.ts";
+import { abridged, type Digest, describeRef, digestOf, fieldOf, isJsonObject, refKey } from "../../object/index.ts";
 import type { PlanReport, StepAction, StepReport } from "../reports.ts";
 import { bareStep, isMereCheck, plannedDigest } from "./pass-report.ts";
 
@@ -178,9 +178,7 @@ function isWrite(action: StepAction): boolean {
 
 /** The error for a plan that is out of date. */
 export function stalePlan(from: string, moved: readonly string[]): KeelsonError {
-  const shown = moved.slice(0, SHOWN);
-  const more = moved.length - shown.length;
-  const lines = [...shown, ...(more > 0 ? [`and ${more} more`] : [])].map((line) => `- ${line}`);
+  const lines = abridged(moved, SHOWN).map((line) => `- ${line}`);
   const message = `${from} is out of date: nothing was written; plan again\n${lines.join("\n")}`;
   return new KeelsonError("PlanStale", message, { object: from });
 }

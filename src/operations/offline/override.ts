@@ -12,6 +12,7 @@ import {
   isJsonObject,
   type JsonObject,
   type KubeObject,
+  listSome,
   type ObjectRef,
   parseJson,
   shapeOf,
@@ -137,7 +138,7 @@ function omittedAdditions(manifest: KubeObject, { live, manager }: Evidence, edi
   const included = new Set(pathsWith());
   return [...new Set(live.metadata.managedFields?.map((entry) => entry.manager ?? ""))].flatMap((name) => {
     const [first, ...others] = pathsWith(name).filter((path) => !included.has(path));
-    const fields = others.length === 0 ? first : `${first} and ${others.length} more`;
+    const fields = first && listSome([first, ...others], 1);
     return first === undefined ? [] : [`omitted ${fields}, added by ${name} (see --include-manager)`];
   });
 }

@@ -2,7 +2,7 @@
 
 import { isAborted, isKeelsonError, messageOf } from "../../errors/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
-import { digestOf, formatPath } from "../../object/index.ts";
+import { digestOf, formatPath, listSome } from "../../object/index.ts";
 import {
   type CheckContext,
   checkValues,
@@ -166,6 +166,5 @@ function noteOn({ name, folder }: ValidPackage, message: string): ValueWarning {
 }
 
 function listOf(paths: readonly string[]): string {
-  const more = paths.length - NAMED_KEYS;
-  return paths.slice(0, NAMED_KEYS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+  return listSome(paths, NAMED_KEYS);
 }

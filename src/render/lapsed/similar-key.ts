@@ -1,6 +1,7 @@
 // Guesses which of a chart's keys a user meant, or to which key the chart has moved a setting. Pure.
 
-import { editDistance, isJsonObject, type JsonObject } from "../../object/index.ts";
+import editDistance from "leven";
+import { isJsonObject, type JsonObject } from "../../object/index.ts";
 import { type ChartKeys, isFreeForm, type Keys, startsWith, valueAt } from "./chart-keys.ts";
 
 /** Words that say nothing about what a key sets. */

@@ -1,5 +1,4 @@
-import { execFile } from "node:child_process";
-import { abortError } from "../../async/index.ts";
+import { runProcess } from "../../async/index.ts";
 
 /** One call of a Docker credential helper. */
 export interface HelperCall {
@@ -18,28 +17,21 @@ export interface HelperCall {
 /** The helper's JSON output, or a failure message that includes the helper's name. */
 export type HelperResult = { readonly output: string } | { readonly failure: string };
 
-const MAX_OUTPUT_BYTES = 1 << 20;
-
 /** Runs `docker-credential-NAME get` from PATH, without a shell. Rejects only with `Aborted`. */
-export function runCredentialHelper(
+export async function runCredentialHelper(
   { name, server, environment, timeoutMs = 30_000 }: HelperCall,
   signal: AbortSignal,
 ): Promise<HelperResult> {
   const program = `docker-credential-${name}`;
-  if (/[/\\\0]/.test(name))
-    return Promise.resolve({ failure: `${JSON.stringify(program)} is not run, because its name is a path` });
-  const limits = { timeout: timeoutMs, maxBuffer: MAX_OUTPUT_BYTES, killSignal: "SIGKILL", signal } as const;
-  return new Promise((resolve, reject) => {
-    const child = execFile(program, ["get"], { env: environment, ...limits }, (error, stdout, stderr) => {
-      if (signal.aborted) reject(abortError(signal));
-      else if (error === null) resolve({ output: stdout });
-      else if (error.code === "ENOENT") resolve({ failure: `${program} is not on PATH` });
-      else if (error.code === null) resolve({ failure: `${program} was killed, or took over ${timeoutMs / 1000} s` });
-      else resolve({ failure: `${program} failed (${error.code})${explanation(stdout, stderr)}` });
-    });
-    // Ignore write errors: a helper may exit without reading its input.
-    child.stdin?.on("error", () => {}).end(server);
-  });
+  if (/[/\\\0]/.test(name)) return { failure: `${JSON.stringify(program)} is not run, because its name is a path` };
+  const end = await runProcess({ program, args: ["get"], env: environment, input: server, timeoutMs }, signal);
+  if (end.kind === "not-started")
+    return { failure: end.errno === "ENOENT" ? `${program} is not on PATH` : `${program} failed (${end.errno})` };
+  if (end.kind === "too-much-output") return { failure: `${program} failed (too much output)` };
+  if (end.kind !== "exited" || end.code === null)
+    return { failure: `${program} was killed, or took over ${timeoutMs / 1000} s` };
+  const output = end.stdout.toString();
+  return end.code === 0 ? { output } : { failure: `${program} failed (${end.code})${explanation(output, end.stderr)}` };
 }
 
 /**

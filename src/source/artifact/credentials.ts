@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import * as v from "valibot";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import { textOf } from "../text-of.ts";
+import { decodeFile } from "../../object/index.ts";
 import { type HelperCall, runCredentialHelper } from "./credential-helper.ts";
 import { goStruct, parseGoJson } from "./go-json.ts";
 import type { ArtifactReference } from "./reference.ts";
@@ -115,7 +115,7 @@ function readConfig(file: string): DockerConfig {
 
 function readText(file: string): string {
   try {
-    return textOf(readFileSync(file));
+    return decodeFile(readFileSync(file));
   } catch (cause) {
     throw new KeelsonError("Unreadable", `--registry-config cannot be read: ${messageOf(cause)}`, { cause });
   }

@@ -1,19 +1,29 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { generateKeyPairSync, sign } from "node:crypto";
-import { linkSync, symlinkSync } from "node:fs";
+import { linkSync, symlinkSync, truncateSync } from "node:fs";
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isKeelsonError } from "../../errors/index.ts";
 import { useSourceFixture } from "../directory/source-fixture.case.ts";
+import { type TarEntry, TarReader } from "../tar.ts";
 import { FileTree, TREE_ROOT } from "./file-tree.ts";
-import { describeArtifact } from "./manifest.ts";
+import { describeArtifact, invalid } from "./manifest.ts";
 import { tarOf } from "./registry.case.ts";
 import { judge, signaturesInBundle } from "./signature.ts";
-import { tarEntries } from "./tar.ts";
 
 const fixture = useSourceFixture();
-const entriesOf = (tar: Buffer) => [...tarEntries((at, length) => tar.subarray(at, at + length), tar.length)];
+
+function entriesOf(tar: Buffer): readonly (TarEntry & { content: string })[] {
+  const [entries, chunks]: [(TarEntry & { content: string })[], Buffer[]] = [[], []];
+  const onEntry = (entry: TarEntry) => entries.push({ ...entry, content: `${Buffer.concat(chunks.splice(0))}` });
+  const reader = new TarReader({ onContent: (chunk) => chunks.push(chunk), onEntry, damaged: invalid });
+  reader.write(tar);
+  if (!reader.isComplete) throw invalid("it is cut off");
+  return entries;
+}
+
 const hasGnuTar = String(spawnSync("tar", ["--version"]).stdout).includes("GNU");
 
 /** The result of `parse`, or undefined if it throws `InvalidArtifact`, the only error that bad input may cause. */
@@ -50,8 +60,8 @@ describe("the tar reader", () => {
       cwd: fixture.path,
     });
 
-    const read = entriesOf(tar).map(({ kind, path, offset, size, target }) =>
-      kind === "file" ? [path, tar.toString("utf8", offset, offset + size)] : [path, kind, target],
+    const read = entriesOf(tar).map(({ kind, path, content, target }) =>
+      kind === "file" ? [path, content] : [path, kind, target],
     );
 
     expect(read).toEqual([...Object.entries(files), ["soft", "link", target], ["hard", "hard link", "empty"]]);
@@ -64,10 +74,22 @@ describe("the tar reader", () => {
 
     fc.assert(
       fc.property(fc.oneof(mutations(tar), fc.array(entry).map(tarOf)), (input) =>
-        (orRejected(() => entriesOf(input)) ?? []).every(({ offset, size }) => offset + size <= input.length),
+        (orRejected(() => entriesOf(input)) ?? []).every(({ kind, size }) => kind === "other" || size <= input.length),
       ),
       { numRuns: 2_000 },
     );
+  });
+
+  it("does not unpack a second layer of compression", () => {
+    expect(() => entriesOf(gzipSync(tarOf([{ path: "a", content: "1" }])))).toThrow("not a tar file");
+  });
+
+  it.skipIf(!hasGnuTar).each(["gnu", "pax"])("takes no sparse file of the format %s for a file", (format) => {
+    fixture.put("holes", "");
+    truncateSync(join(fixture.path, "holes"), 1 << 20);
+    const tar = execFileSync("tar", ["-c", "--sparse", `--format=${format}`, "holes"], { cwd: fixture.path });
+
+    expect(orRejected(() => entriesOf(tar))?.[0]?.kind ?? "other").toBe("other");
   });
 
   it("rejects a file that is cut off before its end marker", () => {

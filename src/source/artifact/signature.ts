@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, verify } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as v from "valibot";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import { textOf } from "../text-of.ts";
+import { decodeFile } from "../../object/index.ts";
 
 /** One cosign signature, with all the data needed to verify it again without the registry. */
 export interface Signature {
@@ -39,7 +39,7 @@ const ENCODINGS = ["der", "ieee-p1363"] as const;
 export function loadKeys(files: readonly string[]): readonly KeyObject[] {
   return files.flatMap((file) => {
     try {
-      const blocks = textOf(readFileSync(file)).match(PUBLIC_KEY);
+      const blocks = decodeFile(readFileSync(file)).match(PUBLIC_KEY);
       if (blocks === null) throw new KeelsonError("Unreadable", "it has no public key in PEM, such as cosign.pub");
       return blocks.map((block) => createPublicKey(block.replace(/^[ \t]+/gm, "")));
     } catch (cause) {

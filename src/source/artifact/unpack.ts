@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGunzip } from "node:zlib";
 import { isAborted, isKeelsonError, messageOf } from "../../errors/index.ts";
+import { type TarEntry, TarReader } from "../tar.ts";
 import { type Content, FileTree, fileSystemOf, type Member, quote, TREE_ROOT } from "./file-tree.ts";
 import { describeArtifact, invalid, type Layer, LIMITS, tooLarge } from "./manifest.ts";
 import type { Pulled } from "./puller.ts";
@@ -9,7 +10,6 @@ import { altered, digestOfContent } from "./registry.ts";
 import { requireAddons } from "./require-addons.ts";
 import { ScratchFile } from "./scratch-file.ts";
 import type { Signature } from "./signature.ts";
-import { damaged, type TarEntry, tarEntries } from "./tar.ts";
 
 /** An artifact as it was downloaded, before unpacking. */
 export interface Downloaded {
@@ -72,34 +72,38 @@ class Unpacker {
 
   async add(layer: Layer, chunks: Iterable<Buffer>, signal: AbortSignal): Promise<void> {
     const output = this.#output;
-    const start = output.length;
-    const write = async (content: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<void> => {
-      for await (const chunk of content) {
-        this.#count(chunk.length);
-        output.append(chunk);
-      }
-    };
     if (layer.kind === "file") {
-      await write(chunks);
-      return this.tree.add(layer.path, { kind: "file", content: contentIn(output, start, layer.size) });
+      this.#count(layer.size);
+      for (const chunk of chunks) output.append(chunk);
+      return this.tree.add(layer.path, { kind: "file", content: lastIn(output, layer.size) });
     }
-    // Save any error from `write`, because `pipeline` would report only that the gunzip stream was aborted.
+    const reader = new TarReader({
+      onContent: (chunk) => output.append(chunk),
+      onEntry: (entry) => this.tree.add(below(layer.folder, entry.path), this.#memberOf(entry, layer.folder)),
+      damaged,
+    });
+    // Save any error from the reader, because `pipeline` would report only that the gunzip stream was aborted.
     let failure: unknown;
-    const last = (content: AsyncIterable<Buffer>): Promise<void> =>
-      write(content).catch((error: unknown) => {
+    const read = async (content: AsyncIterable<Buffer>): Promise<void> => {
+      try {
+        for await (const chunk of content) {
+          this.#count(chunk.length);
+          reader.write(chunk);
+        }
+      } catch (error) {
         failure = error;
         throw error;
-      });
-    await pipeline(chunks, createGunzip({ chunkSize: 128 * 1024 }), last, { signal }).catch((error: unknown) => {
+      }
+    };
+    await pipeline(chunks, createGunzip({ chunkSize: 128 * 1024 }), read, { signal }).catch((error: unknown) => {
       if (isKeelsonError(failure)) throw failure;
       throw isAborted(error) || isKeelsonError(error) ? error : damaged(messageOf(error));
     });
-    for (const entry of tarEntries((at, length) => output.read(start + at, length), output.length - start))
-      this.tree.add(below(layer.folder, entry.path), this.#memberOf(entry, start, layer.folder));
+    if (!reader.isComplete) throw damaged("it is cut off");
   }
 
-  #memberOf({ kind, path, target, offset, size }: TarEntry, start: number, folder: string): Member {
-    if (kind === "file") return { kind, content: contentIn(this.#output, start + offset, size) };
+  #memberOf({ kind, path, target, size }: TarEntry, folder: string): Member {
+    if (kind === "file") return { kind, content: lastIn(this.#output, size) };
     if (kind === "directory") return { kind };
     if (kind === "link") return { kind, target };
     if (kind === "other") throw invalid(`${quote(path)} is a device, a FIFO or a sparse file: remove it`);
@@ -118,7 +122,13 @@ class Unpacker {
   }
 }
 
-function contentIn(file: ScratchFile, offset: number, size: number): Content {
+function damaged(why: string): Error {
+  return invalid(`a layer is damaged (${why}): push the directory again`);
+}
+
+/** The last `size` bytes that were appended. */
+function lastIn(file: ScratchFile, size: number): Content {
+  const offset = file.length - size;
   return { size, digest: file.digest(offset, size), read: (limit) => file.read(offset, Math.min(size, limit)) };
 }
 

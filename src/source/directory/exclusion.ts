@@ -2,8 +2,7 @@
 
 import ignore from "ignore";
 import { contentDigest, type Exclusion, MAX_FILE_BYTES } from "../../manifest/index.ts";
-import { memoizeByText } from "../../object/index.ts";
-import { textOf } from "../text-of.ts";
+import { decodeFile, memoizeByText } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "./file-rules.ts";
 import { FileError, type FileSystem } from "./file-system.ts";
 
@@ -51,7 +50,7 @@ export function readPatterns(fileSystem: FileSystem, root: string): string {
   try {
     const { bytes } = fileSystem.read(`${root}/${IGNORE_FILE}`, MAX_FILE_BYTES);
     if (bytes.length > MAX_FILE_BYTES) throw new FileError("EFBIG", "it is too large");
-    const text = textOf(bytes);
+    const text = decodeFile(bytes);
     const conflict = text.split("\n").findIndex((line) => line.startsWith("<<<<<<< "));
     if (conflict >= 0) throw new FileError("EINVAL", `line ${conflict + 1} has a merge conflict`);
     return text;

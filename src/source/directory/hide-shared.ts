@@ -1,7 +1,8 @@
 import { posix } from "node:path";
+import editDistance from "leven";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
-import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../object/index.ts";
+import { CLUSTER_SERVICE_LABEL, MODE_LABEL } from "../../object/index.ts";
 import { isSharedPath } from "../packages/named-paths.ts";
 import { isTree, type PackageFile } from "./package-tree.ts";
 

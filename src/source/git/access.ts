@@ -1,7 +1,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import { textOf } from "../text-of.ts";
+import { decodeFile } from "../../object/index.ts";
 import type { Variables } from "./run.ts";
 import type { GitConfig, Workspace } from "./workspace.ts";
 
@@ -128,7 +128,7 @@ function usableKey(path: string, workspace: Workspace): string {
 /** Reads a text file of a flag. The result has LF line ends, and ends in one. @throws KeelsonError Unreadable */
 export function read(flag: string, path: string): string {
   try {
-    const text = textOf(readFileSync(path)).replaceAll("\r\n", "\n").trimEnd();
+    const text = decodeFile(readFileSync(path)).replaceAll("\r\n", "\n").trimEnd();
     if (text === "") throw new KeelsonError("Unreadable", "it is empty");
     return `${text}\n`;
   } catch (cause) {

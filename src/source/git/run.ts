@@ -1,6 +1,4 @@
-import { spawn } from "node:child_process";
-import { pipeline } from "node:stream/promises";
-import { abortError, killGroup, throwIfAborted } from "../../async/index.ts";
+import { runProcess } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 
 /** Environment variables. */
@@ -25,7 +23,6 @@ export interface Ended {
 }
 
 const MAX_STDOUT = 64 << 20;
-const MAX_STDERR = 64 << 10;
 
 /** An error that may end without a change of the repository's content. */
 export function unavailable(message: string): KeelsonError {
@@ -36,48 +33,10 @@ export function unavailable(message: string): KeelsonError {
  * Runs a program in a session of its own. It has no terminal to ask for a password on, and its children, such as ssh, are
  * killed with it.
  */
-export function run({ program, args, env, input = [], onOutput }: Run, signal: AbortSignal): Promise<Ended> {
-  throwIfAborted(signal);
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env, detached: true });
-    const chunks: Buffer[] = [];
-    let [size, stderr] = [0, ""];
-    let failure: unknown;
-    const kill = (error: unknown): void => {
-      failure ??= error;
-      killGroup(child.pid);
-      child.stdout.destroy();
-      child.stderr.destroy();
-    };
-    const collect = (chunk: Buffer): void => {
-      size += chunk.length;
-      if (size > MAX_STDOUT) throw unavailable(`${program} printed more than ${MAX_STDOUT >> 20} MiB`);
-      chunks.push(chunk);
-    };
-    const onAbort = (): void => kill(abortError(signal));
-    signal.addEventListener("abort", onAbort);
-    process.prependOnceListener("exit", onAbort);
-    // Ignore write errors: the program may exit before it has read all input.
-    pipeline(input, child.stdin).catch(() => {});
-    child.stdout.on("data", (chunk: Buffer) => {
-      try {
-        (onOutput ?? collect)(chunk);
-      } catch (error) {
-        kill(error);
-      }
-    });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      if (stderr.length < MAX_STDERR) stderr += text;
-    });
-    child.on("error", ({ code }: NodeJS.ErrnoException) => {
-      const message = `cannot run ${program} (${code}): install it on PATH, or use the image keelson-sops`;
-      failure ??= new KeelsonError("Unreadable", message);
-    });
-    child.on("close", (code) => {
-      signal.removeEventListener("abort", onAbort);
-      process.off("exit", onAbort);
-      if (failure === undefined) resolve({ code, stdout: Buffer.concat(chunks), stderr });
-      else reject(failure);
-    });
-  });
+export async function run(given: Run, signal: AbortSignal): Promise<Ended> {
+  const end = await runProcess({ ...given, isGroup: true, maxOutputBytes: MAX_STDOUT }, signal);
+  if (end.kind === "exited") return end;
+  if (end.kind !== "not-started") throw unavailable(`${given.program} printed more than ${MAX_STDOUT >> 20} MiB`);
+  const message = `cannot run ${given.program} (${end.errno}): install it on PATH, or use the image keelson-sops`;
+  throw new KeelsonError("Unreadable", message);
 }

@@ -3,8 +3,7 @@ import { KeelsonError, messageOf } from "../../errors/index.ts";
 import { describeLfsPointer } from "../../manifest/index.ts";
 import { gunzipOptions } from "../../object/index.ts";
 import { MAX_PACKAGE_BYTES } from "../directory/package-tree.ts";
-
-const BLOCK = 512;
+import { type TarEntry, TarReader } from "../tar.ts";
 
 /**
  * The files of a chart archive, keyed by their path in the chart. Nothing is unpacked to disk: Helm reads the archive
@@ -24,34 +23,19 @@ export function readChartArchive(archive: Uint8Array, name: string): ReadonlyMap
     throw invalid(error instanceof RangeError ? "it unpacks to more than 50 MiB" : messageOf(error));
   }
   const files = new Map<string, Uint8Array>();
-  let longName: string | undefined;
-  for (let at = 0; at + BLOCK <= tar.length && tar[at] !== 0; ) {
-    const field = (from: number, length: number): string => untilNul(tar.subarray(at + from, at + from + length));
-    const [type, size] = [field(156, 1) || "0", Number.parseInt(field(124, 12), 8)];
-    const content = tar.subarray(at + BLOCK, at + BLOCK + size);
-    if (content.length !== size) throw invalid("it is truncated, or not a tar file");
-    const path = longName ?? [field(257, 6) === "ustar" && field(345, 155), field(0, 100)].filter(Boolean).join("/");
-    at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
-    longName = longNameIn(type, content);
-    // Skip folders, and headers that describe other entries.
-    if ("5xgLK".includes(type)) continue;
+  const content: Buffer[] = [];
+  const onEntry = ({ kind, path }: TarEntry): void => {
     const steps = path.split(/[/\\]/);
-    if (type !== "0" || steps[0] === "" || steps.includes(".."))
+    if (kind === "directory") return;
+    if (kind !== "file" || steps[0] === "" || steps.includes(".."))
       throw invalid(`${JSON.stringify(path)} is a link or leaves the chart`);
-    files.set(steps.slice(1).join("/"), content);
-  }
+    files.set(steps.slice(1).join("/"), Buffer.concat(content.splice(0)));
+  };
+  const reader = new TarReader({ onContent: (chunk) => content.push(chunk), onEntry, damaged: invalid });
+  reader.write(tar);
+  reader.end();
   if (!files.has("Chart.yaml")) throw invalid("it has no Chart.yaml");
   return files;
-}
-
-/** The name of the next entry, from a GNU or PAX header. */
-function longNameIn(type: string, content: Buffer): string | undefined {
-  if (type === "L") return untilNul(content);
-  return type === "x" ? /^\d+ path=(.*)$/m.exec(content.toString())?.[1] : undefined;
-}
-
-function untilNul(bytes: Buffer): string {
-  return bytes.toString().split("\0", 1)[0] ?? "";
 }
 
 /** A chart's files, with each subchart archive expanded into a folder of the same name: `charts/db.tgz/values.yaml`. */

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { Minimatch } from "minimatch";
 import { isMacMetadata } from "../directory/file-rules.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 
@@ -52,23 +53,14 @@ function ruleOf(line: string): Rule {
   const pattern = line.replace(/^!/, "").replace(/\/$/, "");
   const glob = globOf(pattern.replace(/^\//, ""));
   return (path, isFolder) =>
-    isNegated !== ((isFolder || !needsFolder) && glob.test(pattern.includes("/") ? path : posix.basename(path)));
+    isNegated !== ((isFolder || !needsFolder) && glob.match(pattern.includes("/") ? path : posix.basename(path)));
 }
 
-/**
- * Converts a pattern for Go's `filepath.Match` to a regular expression. An invalid pattern matches nothing here; Helm
- * reports it as an error.
- */
-function globOf(pattern: string): RegExp {
-  const literal = (text: string): string => `\\u{${[...text].at(-1)?.codePointAt(0)?.toString(16)}}`;
-  const source = pattern.replace(/\[(\^?)((?:\\.|[^\]\\])+)\]|\*+|\\?./gu, (part, not?: string, members?: string) => {
-    if (members !== undefined) return `[${not}${members.replace(/\\.|[^-]/gu, literal)}]`;
-    if (part.startsWith("*")) return "[^/]*";
-    return part === "?" ? "[^/]" : literal(part);
-  });
-  try {
-    return new RegExp(`^${source}$`, "u");
-  } catch {
-    return /(?!)/;
-  }
+/** Compiles a pattern for Go's `filepath.Match`, which negates a class only with `^`, and has no other syntax. */
+function globOf(pattern: string): Minimatch {
+  const options = { dot: true, nobrace: true, nocomment: true, noext: true, noglobstar: true, nonegate: true };
+  return new Minimatch(
+    pattern.replace(/\\.|\[!/g, (part) => (part === "[!" ? "[\\!" : part)),
+    { ...options, optimizationLevel: 0 },
+  );
 }

@@ -1,9 +1,9 @@
+import editDistance from "leven";
 import * as v from "valibot";
 import type { Document } from "../../manifest/index.ts";
 import { DocumentLines, lineAt, readDocuments } from "../../manifest/index.ts";
 import {
   AFTER_ANNOTATION,
-  editDistance,
   fieldOf,
   formatPath,
   isJsonObject,

@@ -1,6 +1,5 @@
 import { type Document, readDocuments } from "../../manifest/index.ts";
-import { fieldOf, isJsonObject, type JsonObject, leavesOf } from "../../object/index.ts";
-import { textOf } from "../text-of.ts";
+import { decodeFile, encodingOf, fieldOf, isJsonObject, type JsonObject, leavesOf } from "../../object/index.ts";
 import { allowsCiphertext, mayHaveEncodedCiphertext } from "./hidden-ciphertext.ts";
 
 /** The file formats that sops can decrypt. */
@@ -24,7 +23,7 @@ export function isCiphertext(value: unknown): boolean {
 /** Whether a file may contain SOPS ciphertext. A quick check that rules out nearly every file without parsing it. */
 export function mayBeEncrypted(bytes: Uint8Array): boolean {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  const text = buffer[0] !== undefined && buffer[0] >= 0xfe ? textOf(bytes) : buffer;
+  const text = encodingOf(bytes) === "utf-8" ? buffer : decodeFile(bytes);
   return text.includes(MARK) || mayHaveEncodedCiphertext(text);
 }
 
@@ -34,7 +33,7 @@ export function mayBeEncrypted(bytes: Uint8Array): boolean {
  */
 export function splitCiphertext(bytes: Uint8Array, path: string): readonly Part[] | "plain" | "damaged" {
   if (!mayBeEncrypted(bytes) || path.endsWith(".md")) return "plain";
-  const text = textOf(bytes);
+  const text = decodeFile(bytes);
   if (/^sops_mac=ENC\[/m.test(text)) return [{ format: "dotenv", text: text.replaceAll("\r\n", "\n"), documents: [] }];
   if (/^\[sops\]\r?$/m.test(text)) return [{ format: "ini", text, documents: [] }];
   const runs: Document[][] = [];

@@ -1,5 +1,4 @@
-import { execFile } from "node:child_process";
-import { abortError } from "../../async/index.ts";
+import { runProcess } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import type { Format } from "./ciphertext.ts";
@@ -30,22 +29,22 @@ const TAMPERED: readonly unknown[] = [24, 25, 51, 52];
  *
  * @throws KeelsonError NoDecryptionKey if a key or the program is missing, Unreadable if the text is damaged
  */
-export function runSops(
+export async function runSops(
   { text, format }: { readonly text: string; readonly format: Format },
   { program = "sops", environment }: SopsOptions,
   signal: AbortSignal,
 ): Promise<Buffer> {
   const env = Object.fromEntries(Object.entries(environment).filter(([name]) => INHERITED.test(name)));
   const args = ["decrypt", "--input-type", format, "--output-type", format];
-  const limits = { timeout: WITHIN_MS, maxBuffer: MAX_FILE_BYTES, killSignal: "SIGKILL", signal } as const;
-  return new Promise((resolve, reject) => {
-    const child = execFile(program, args, { env, encoding: "buffer", ...limits }, (error, stdout, stderr) => {
-      if (error === null) resolve(stdout);
-      else reject(signal.aborted ? abortError(signal) : failureOf(program, error.code, stderr.toString()));
-    });
-    // Ignore write errors: sops may exit before it has read all input.
-    child.stdin?.on("error", () => {}).end(text);
-  });
+  const run = { program, args, env, input: text, timeoutMs: WITHIN_MS, maxOutputBytes: MAX_FILE_BYTES };
+  const end = await runProcess(run, signal);
+  if (end.kind === "exited" && end.code === 0) return end.stdout;
+  if (end.kind === "exited") throw failureOf(program, end.code, end.stderr);
+  throw failureOf(
+    program,
+    end.kind === "timed-out" ? null : end.kind === "not-started" ? end.errno : "too much output",
+    "",
+  );
 }
 
 function failureOf(program: string, code: unknown, stderr: string): KeelsonError {

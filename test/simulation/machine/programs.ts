@@ -36,19 +36,23 @@ export function childProcessModule(around: Surroundings): Record<string, unknown
   return {
     spawn: (command: string, args: readonly string[], { cwd }: { cwd: string }) => {
       const program = PROGRAMS[command];
-      if (program === undefined) throw new Error(`the simulation has no program ${command}`);
+      if (program === undefined && command !== "sops") throw new Error(`the simulation has no program ${command}`);
       const [child, stdout, stderr] = [new EventEmitter(), pipe(), pipe()];
       const close = (code: number | null, signal?: string): void => {
         child.emit("close", code, signal);
         child.removeAllListeners();
       };
-      program(args, cwd, around).then(
-        (text) => stdout.emit("data", text) && close(0),
-        (error: Error) => stderr.emit("data", `Error: ${error.message}`) && close(1),
-      );
+      const report = (output: Promise<string>): void =>
+        void output.then(
+          (text) => stdout.emit("data", Buffer.from(text)) && close(0),
+          (error: Error) => stderr.emit("data", `Error: ${error.message}`) && close(1),
+        );
+      if (program !== undefined) report(program(args, cwd, around));
+      const end = (text: string) => program ?? report(around.sleep(20).then(() => decrypt(text)));
       const kill = (signal: string) => around.sleep(0).then(() => close(null, signal));
-      return Object.assign(child, { stdin: pipe(), stdout, stderr, kill });
+      return Object.assign(child, { stdin: Object.assign(pipe(), { end }), stdout, stderr, kill });
     },
+    // The builds of earlier releases run sops this way.
     execFile: (command: string, _args: unknown, _options: unknown, done: (...result: unknown[]) => void) => {
       if (command !== "sops") throw new Error(`the simulation has no program ${command}`);
       const end = (text: string) =>

@@ -1,6 +1,7 @@
+import editDistance from "leven";
 import type { Declared, DesiredInput, MentionedObject, Mode, RefusedObject } from "../../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../../manifest/index.ts";
-import { CLUSTER_SERVICE_LABEL, editDistance, MODE_LABEL } from "../../../object/index.ts";
+import { CLUSTER_SERVICE_LABEL, MODE_LABEL } from "../../../object/index.ts";
 import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE } from "../../../source/index.ts";
 import { APPLYSET_PART_OF_LABEL } from "../config-maps/identity.ts";
 

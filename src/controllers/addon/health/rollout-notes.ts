@@ -1,5 +1,5 @@
 // Explanations and warnings about an upgrade, derived from the add-on's Pods. Makes no requests.
-import { describeRef } from "../../../object/index.ts";
+import { describeRef, listSome } from "../../../object/index.ts";
 import type { DesiredRow } from "./addon-rows.ts";
 import { hasUnreadyPods, type PodReader } from "./pod-reader.ts";
 import { type RolloutBlocker, rolloutBlockerOf } from "./pod-rules.ts";
@@ -76,6 +76,5 @@ export function podWarnings(rows: readonly DesiredRow[], pods: PodReader, lostBy
 
 /** `node a`, or `nodes a, b, c and 2 more`. */
 export function describeNodes(nodes: readonly string[]): string {
-  const more = nodes.length > SHOWN_NODES ? ` and ${nodes.length - SHOWN_NODES} more` : "";
-  return `${nodes.length === 1 ? "node" : "nodes"} ${nodes.slice(0, SHOWN_NODES).join(", ")}${more}`;
+  return `${nodes.length === 1 ? "node" : "nodes"} ${listSome(nodes, SHOWN_NODES)}`;
 }

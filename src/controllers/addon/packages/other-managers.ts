@@ -8,6 +8,7 @@ import {
   fieldOf,
   type GroupKind,
   type KubeObject,
+  listSome,
   MARKING_KINDS,
   type ManagerMark,
   type ObjectRef,
@@ -126,10 +127,9 @@ export function releaseOfHelmRelease({ spec, metadata }: KubeObject): {
 /** Says which objects a manager has: `Flux's Kustomization flux-system/site manages ConfigMap a`. */
 export function describeManager(manager: OtherManager): string {
   const { objects, isForbidden } = manager;
-  const more = objects.length - SHOWN_OBJECTS;
-  const shown = objects.slice(0, SHOWN_OBJECTS).map(({ kind, name }) => `${kind} ${name}`);
+  const shown = objects.map(({ kind, name }) => `${kind} ${name}`);
   const verb = isForbidden ? "may manage" : "manages";
-  return `${nameOfManager(manager)} ${verb} ${shown.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return `${nameOfManager(manager)} ${verb} ${listSome(shown, SHOWN_OBJECTS)}`;
 }
 
 /** The steps that stop a manager without a loss. */

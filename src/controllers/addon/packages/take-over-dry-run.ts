@@ -4,6 +4,7 @@ import { previewWrite, resolveDesired } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
 import { byIdentity, identityOf, type ManifestObject, secretMaskOf } from "../../../manifest/index.ts";
 import {
+  abridged,
   type FieldSet,
   fieldDiff,
   KEELSON_PREFIX,
@@ -205,6 +206,5 @@ function contentOf({ status: _, ...object }: KubeObject, result: KubeObject, liv
 
 /** The first of a list of differences, as text. */
 export function listed(differences: readonly string[]): string {
-  const more = differences.length - SHOWN_DIFFERENCES;
-  return [...differences.slice(0, SHOWN_DIFFERENCES), ...(more > 0 ? [`and ${more} more`] : [])].join("; ");
+  return abridged(differences, SHOWN_DIFFERENCES).join("; ");
 }

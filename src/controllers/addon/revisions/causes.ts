@@ -1,4 +1,5 @@
 // Says what a revision has changed, and why. Pure.
+import { listSome } from "../../../object/index.ts";
 import type { Addon, Entry, Member, Version } from "../decide/index.ts";
 import { renderOf } from "../decide/index.ts";
 
@@ -70,6 +71,5 @@ export function ownCause(cause: string, name: string, change: Pick<Change, "file
 
 /** Lists the first few names, and counts the rest. */
 export function listed(names: readonly string[], unit = ""): string {
-  const more = names.length - SHOWN;
-  return `${names.slice(0, SHOWN).join(", ")}${more > 0 ? ` and ${more} more${unit}` : ""}`;
+  return listSome(names, SHOWN, unit.trim());
 }

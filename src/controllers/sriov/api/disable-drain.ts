@@ -1,4 +1,4 @@
-import type { KubeObject } from "../../../object/index.ts";
+import { type KubeObject, listSome } from "../../../object/index.ts";
 import { CURRENT_ANNOTATION, DRAIN_COMPLETE, IDLE, REBOOT_REQUIRED } from "./drain-marks.ts";
 
 const MAX_NAMED = 20;
@@ -28,6 +28,8 @@ export function effectOfDisableDrain(
 }
 
 function namesOf(states: readonly KubeObject[]): string {
-  const names = states.slice(0, MAX_NAMED).map(({ metadata }) => metadata.name);
-  return `${names.join(", ")}${states.length > MAX_NAMED ? ` and ${states.length - MAX_NAMED} more` : ""}`;
+  return listSome(
+    states.map(({ metadata }) => metadata.name ?? ""),
+    MAX_NAMED,
+  );
 }

@@ -1,7 +1,8 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import editDistance from "leven";
 import type { TemplateData } from "../../../gotemplate/index.ts";
-import { digestOf, editDistance } from "../../../object/index.ts";
+import { digestOf } from "../../../object/index.ts";
 import {
   BLOCK_GATE,
   COMPATIBILITY,

@@ -1,7 +1,7 @@
 import { isAborted, isKeelsonError, messageOf } from "../../../errors/index.ts";
 import type { ApiResource, EventRecorder } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
-import { apiVersionOf } from "../../../object/index.ts";
+import { abridged, apiVersionOf } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Slot } from "../api/index.ts";
 import { type ConditionedRef, type ConditionText, NODE_STATES, NODES } from "../api/index.ts";
@@ -80,9 +80,8 @@ export class DrainReporter {
   async remain(state: ConditionedRef, remaining: readonly RemainingPod[]): Promise<void> {
     const held = remaining.filter(({ heldBy }) => heldBy !== undefined);
     if (held.length === 0) return;
-    const named = held.slice(0, MAX_NAMED).map(({ pod, heldBy }) => `${pod}: ${heldBy}`);
-    const more = held.length > MAX_NAMED ? [`and ${held.length - MAX_NAMED} more`] : [];
-    const message = `Pods cannot be evicted: ${[...named, ...more].join("; ")}`;
+    const named = held.map(({ pod, heldBy }) => `${pod}: ${heldBy}`);
+    const message = `Pods cannot be evicted: ${abridged(named, MAX_NAMED).join("; ")}`;
     this.#record(NODE_STATES, state, HELD_UP);
     this.#warn(state, message);
     await this.#report(state, { status: "True", reason: "EvictionRefused", message });

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from "../../../object/index.ts";
+import { isJsonObject, type JsonObject, listSome } from "../../../object/index.ts";
 
 /** The JSON objects in a list. Empty if the value is not a list. */
 export function objectsOf(value: unknown): readonly JsonObject[] {
@@ -23,6 +23,5 @@ const MAX_NAMED = 5;
 
 /** Formats a list of names for a message. Shows the first few, followed by "and N more". */
 export function named(names: readonly string[]): string {
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : "";
-  return `${names.slice(0, MAX_NAMED).join(", ")}${more}`;
+  return listSome(names, MAX_NAMED);
 }

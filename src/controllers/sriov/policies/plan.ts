@@ -1,4 +1,5 @@
-import { editDistance, equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
+import editDistance from "leven";
+import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
 import {
   type Claim,
   errorOfLabels,
