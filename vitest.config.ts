@@ -23,7 +23,9 @@ const withProcesses = { hookTimeout: 120_000 };
 const CRASHES = ["test/faults/history.test.ts"];
 const TEMPLATES = ["src/gotemplate/differential.test.ts"];
 /** The slowest tests of commands, which run Helm or kustomize many times. */
-const COMMANDS = ["src/cli/{conversions,import-argo-sources,import-flux,left-passwords,rollbacks}.test.ts"];
+const COMMANDS = [
+  "src/cli/{conversions,import-argo-sources,import-flux,kept-passwords,left-passwords,rollbacks}.test.ts",
+];
 const EMBEDDED = ["test/e2e/{command-line,sandbox,package}.test.ts"];
 
 const config: ViteUserConfig = defineConfig({

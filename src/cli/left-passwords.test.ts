@@ -91,13 +91,19 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
       expect(await password()).toBe(before);
     });
 
-    it("is deleted if the volume stays in use without it", async () => {
-      const { apply, password } = await database();
+    it("needs a confirmation if the volume stays without it, and returns even after that", async () => {
+      const { apply, run, password } = await database();
       await apply(db(volume, ON));
+      const before = await password();
 
       await apply(db(volume, "volume: true"));
-
+      expect(await password()).toBe(before);
+      await run("prune db --yes");
+      await apply();
       expect(await password()).toBeUndefined();
+
+      await apply(db(volume, ON));
+      expect(await password()).toBe(before);
     });
   },
 );

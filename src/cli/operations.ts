@@ -34,6 +34,7 @@ export {
   previousRevision,
   rbac,
   refresh,
+  refreshConcernsData,
   resume,
   retry,
   rollback,

@@ -1,6 +1,6 @@
 import type { Identity, ManifestObject } from "../manifest/index.ts";
 import type { Digest } from "../object/index.ts";
-import type { ChartVersion, Expiry } from "../render/index.ts";
+import type { ChartVersion, Expiry, Passwords } from "../render/index.ts";
 import type { InputParts } from "../source/index.ts";
 
 /** A reference to an object that a hook creates. `namespace` is ignored for a cluster-scoped kind. */
@@ -108,6 +108,12 @@ export interface RenderDetails {
   readonly optionalValues?: Readonly<Record<string, string>> | undefined;
   /** The keys of its PersistentVolumeClaims, and of its StatefulSets that have claim templates. */
   readonly volumes?: readonly string[] | undefined;
+  /** Set if the package has data: the generated values of its Secrets, and of those that earlier versions had. */
+  readonly passwords?: Passwords | undefined;
+  /** The passwords that the last `keelson refresh` has replaced, for its undo. */
+  readonly replacedPasswords?: Passwords | undefined;
+  /** The checksums of generated content, by the id of their field. `recipe` is the digest of that content. */
+  readonly checksums?: Readonly<Record<string, { readonly value: string; readonly recipe: Digest }>> | undefined;
   /** It is a copy of what a failed `helm install` has left, so the next render is an installation. */
   readonly isFailedInstall?: boolean | undefined;
   /** It installs the package again or moves it, so the recorded uid of the Namespace ends when it becomes active. */

@@ -1,4 +1,4 @@
-import { X509Certificate } from "node:crypto";
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { ManifestObject } from "../manifest/index.ts";
 
 /** A JSON string that is a PEM certificate, in base64 or as text. */
@@ -14,17 +14,37 @@ export interface Expiry {
 
 /** The earliest expiry among the certificates in these objects. */
 export function firstExpiry(objects: readonly ManifestObject[]): Expiry | undefined {
-  const all = objects.flatMap(({ kind, name, body }) =>
+  const all = certificatesIn(objects).map(({ object, certificate }) => ({
+    object,
+    at: Date.parse(certificate.validTo),
+  }));
+  return all.sort((a, b) => a.at - b.at)[0];
+}
+
+/** Whether a text is the private key of a certificate in these objects. */
+export function isKeyOfCertificate(text: string, objects: readonly ManifestObject[]): boolean {
+  if (!text.includes("PRIVATE KEY-----")) return false;
+  try {
+    const key = createPrivateKey(text);
+    return certificatesIn(objects).some(({ certificate }) => certificate.checkPrivateKey(key));
+  } catch {
+    return false;
+  }
+}
+
+function certificatesIn(
+  objects: readonly ManifestObject[],
+): readonly { object: string; certificate: X509Certificate }[] {
+  return objects.flatMap(({ kind, name, body }) =>
     [...body.matchAll(CERTIFICATE)].flatMap(([quoted]) => {
       try {
         const text = String(JSON.parse(quoted));
-        const { validTo } = new X509Certificate(text.startsWith("-") ? text : Buffer.from(text, "base64"));
-        return [{ object: `${kind} ${name}`, at: Date.parse(validTo) }];
+        const certificate = new X509Certificate(text.startsWith("-") ? text : Buffer.from(text, "base64"));
+        return [{ object: `${kind} ${name}`, certificate }];
       } catch {
         // Ignore text that starts like a certificate but does not parse, such as a placeholder.
         return [];
       }
     }),
   );
-  return all.sort((a, b) => a.at - b.at)[0];
 }

@@ -20,6 +20,11 @@ export { type CheckContext, checkValues, type LapsedValue, type ValuesCheck } fr
 export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
+export { describeField, fieldsOf, mapFields, placeOf, textsOf } from "./passwords/fields.ts";
+export { type Earlier, keptPasswords, type Obstacle, passwordsIn } from "./passwords/keep.ts";
+export { exchanged, type Passwords, withDropped } from "./passwords/passwords.ts";
+export { runProbes } from "./passwords/probes.ts";
+export { type Shapes, shapesOf } from "./passwords/shapes.ts";
 export { unmatchedEntries } from "./patches.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
 export { type Rendered, Renderer } from "./renderer.ts";

@@ -42,6 +42,7 @@ export {
 export * from "./desired/index.ts";
 export * from "./health/index.ts";
 export * from "./packages/index.ts";
+export { hasPasswordsForData } from "./packages/passwords.ts";
 export { valuesOfAddon } from "./reconcile/addon-preview.ts";
 export { applyAdmissionControls, treatedAdmission } from "./reconcile/admission.ts";
 export { AddonLoop, type LoopListener, type LoopOptions } from "./reconcile/loop.ts";

@@ -2,6 +2,7 @@ import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
   findReleases,
+  hasPasswordsForData,
   loadOverrides,
   NO_RELEASE,
   namesOf,
@@ -11,7 +12,13 @@ import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { commandSource, type OperationIo, requesterOf, withClient } from "../../setup/index.ts";
 import { findPackages, ownReleaseName, type ReleaseRef, releaseOf } from "../../source/index.ts";
-import { type HistoryPorts, historyPorts, readSetIfReadable } from "../history/history-ports.ts";
+import {
+  type HistoryPorts,
+  type HistorySet,
+  historyPorts,
+  readHistorySet,
+  readSetIfReadable,
+} from "../history/history-ports.ts";
 import { findStatus } from "../status/stored-status.ts";
 
 /**
@@ -27,20 +34,57 @@ export interface PackageRequestReport {
 }
 
 /** Asks the leader, or the next `keelson apply`, to render a package again. */
-export function refresh(settings: Settings, name: string, io: OperationIo): Promise<PackageRequestReport> {
+export function refresh(
+  settings: Settings,
+  { name, isUndo = false }: { readonly name: string; readonly isUndo?: boolean },
+  io: OperationIo,
+): Promise<PackageRequestReport> {
   const names = namesOf(settings.set);
   return withClient(settings, io, async (client) => {
-    const known = await installedPackages(historyPorts(settings, client, io));
-    if (!known.includes(name))
-      throw notFound(`no package ${name} is installed; installed packages: ${known.join(", ") || "none"}`);
-    await writePackageRequest(client, names, { ...(await statement(client, io)), request: "refresh", addon: name });
+    const ports = historyPorts(settings, client, io);
+    const set = isUndo ? await readHistorySet(ports) : await readSetIfReadable(ports);
+    await requireInstalled(name, ports, set);
+    const undoes = set && isUndo ? refreshToUndo(set, name) : undefined;
+    const request = { request: "refresh", addon: name, undoes } as const;
+    await writePackageRequest(client, names, { ...(await statement(client, io)), ...request });
     return { package: name };
   });
 }
 
+/** Whether a refresh may replace a password that data needs. If the user may not read the state, it may. */
+export function refreshConcernsData(settings: Settings, name: string, io: OperationIo): Promise<boolean> {
+  return withClient(settings, io, async (client) => {
+    const ports = historyPorts(settings, client, io);
+    const set = await readSetIfReadable(ports);
+    await requireInstalled(name, ports, set);
+    const addon = set?.state.addons.get(name);
+    return addon === undefined || hasPasswordsForData(addon, { client, signal: io.signal });
+  });
+}
+
+async function requireInstalled(name: string, ports: HistoryPorts, set: HistorySet | undefined): Promise<void> {
+  const known = await installedPackages(ports, set);
+  if (!known.includes(name))
+    throw notFound(`no package ${name} is installed; installed packages: ${known.join(", ") || "none"}`);
+}
+
+/** The time of a package's last refresh, if it can be undone. */
+function refreshToUndo({ state, control }: HistorySet, name: string): number {
+  const { refresh: at, undoes } = control.packages?.get(name) ?? {};
+  const addon = state.addons.get(name);
+  if (at === undefined || (undoes !== undefined && addon?.refreshed !== at))
+    throw new KeelsonError("Refused", `package ${name} has no refresh to undo; nothing was changed`);
+  const isStored = addon?.renders.some(({ refresh, details }) => refresh === at && details?.replacedPasswords);
+  const hasData = addon?.renders.some(({ details }) => details?.passwords !== undefined);
+  if (addon?.refreshed === at ? isStored : hasData) return at;
+  const message = hasData
+    ? `package ${name} has no refresh to undo; nothing was changed`
+    : `package ${name} has no data, so a rollback restores its generated values: run keelson rollback ${name}`;
+  throw new KeelsonError("Refused", message);
+}
+
 /** The packages that have a render. A user who may not read the state gets those in the status. */
-async function installedPackages(ports: HistoryPorts): Promise<readonly string[]> {
-  const set = await readSetIfReadable(ports);
+async function installedPackages(ports: HistoryPorts, set: HistorySet | undefined): Promise<readonly string[]> {
   if (set === undefined)
     return (
       (await findStatus(ports)).report?.addons?.flatMap(({ name, kind }) => (kind === "package" ? name : [])) ?? []

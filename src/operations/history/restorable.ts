@@ -1,6 +1,7 @@
 import { isInstalled, isRefused, whyIncomplete } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type Revision, unservedKinds } from "../../history/index.ts";
+import { type ManifestObject, ownedBy } from "../../manifest/index.ts";
 import { addonWithHistory } from "./addon-names.ts";
 import type { HistoryPorts, HistorySet } from "./history-ports.ts";
 
@@ -47,5 +48,21 @@ export async function readRestorable(
   const lost = unserved.filter((kind) => !target.unserved?.includes(kind));
   if (lost.length > 0)
     throw refusal(`the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied`);
-  return { addon, target };
+  return { addon, target: withCurrentPasswords(set, target) };
+}
+
+/** A package with data keeps its passwords in a rollback. */
+function withCurrentPasswords({ state, situation, revisions, bodies }: HistorySet, target: Revision): Revision {
+  const kept = new Map<string, ManifestObject>();
+  for (const [name, addon] of state.addons) {
+    const stored = revisions.entryOf(name, target.revision)?.version;
+    for (const [key, member] of (stored && situation.withPasswords?.(addon, stored, true).manifests.members) ?? []) {
+      const manifest = member === stored?.manifests.members.get(key) ? undefined : bodies.get(member);
+      if (manifest !== undefined) kept.set(key, ownedBy(manifest, name));
+    }
+  }
+  return {
+    ...target,
+    contents: target.contents.map((each) => ({ ...each, manifest: kept.get(each.key) ?? each.manifest })),
+  };
 }

@@ -105,9 +105,10 @@ export function writePackageRequest(
     signal,
     ...value
   }: Statement & {
-    readonly request: keyof PackageRequests;
+    readonly request: Exclude<keyof PackageRequests, "undoes">;
     readonly addon: string;
     readonly release?: string | undefined;
+    readonly undoes?: number | undefined;
   },
 ): Promise<void> {
   // Encode the name for a retry: the add-on may be a folder, and a folder's name is not a valid ConfigMap key.

@@ -94,6 +94,8 @@ export interface PackageRequests {
   readonly retry?: number;
   /** The time of the last `keelson refresh`. */
   readonly refresh?: number;
+  /** Set if that was a `keelson refresh --undo`: the time of the refresh that it undoes. */
+  readonly undoes?: number;
   /**
    * The last `keelson adopt helm/NAME`. `release` is the uid of Helm's Secret for the release revision that the user
    * accepted.
@@ -174,8 +176,11 @@ export function parseControl(stored: Pick<OwnConfigMap, "data" | "writers"> | un
   );
   const rejected = readAll(CONTROL_KEYS.rejected, REJECTIONS);
   const packages = new Map<string, PackageRequests>();
-  for (const { addon, at } of readAll("refresh.", v.object({ addon: v.string() })))
-    packages.set(addon, { refresh: at });
+  for (const { addon, at, undoes } of readAll(
+    "refresh.",
+    v.object({ addon: v.string(), undoes: v.optional(v.number()) }),
+  ))
+    packages.set(addon, { refresh: at, ...(undoes !== undefined && { undoes }) });
   for (const { addon, at, release } of readAll("adopt.", v.object({ addon: v.string(), release: v.string() })))
     packages.set(addon, { ...packages.get(addon), adopt: { at, release } });
   for (const { addon, at } of readAll("ignoreManager.", v.object({ addon: v.string() })))

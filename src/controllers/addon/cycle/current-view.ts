@@ -330,6 +330,7 @@ export class CurrentView implements SetView {
         hasNoStore: this.isUnstored,
       },
       merge: merger.merge,
+      withPasswords: merger.withPasswords,
       areAlike: (a, b) => areAlike(bodies.get(a), bodies.get(b)),
       nameOf(text) {
         names ??= new Set([...state.addons].flatMap(([name, { source }]) => (source === undefined ? [] : name)));

@@ -15,6 +15,7 @@ import { loadOverrides } from "../desired/pipeline.ts";
 import { namesIn } from "../desired/rules.ts";
 import type { mergeStored, StoredText } from "../overrides/index.ts";
 import { type Bodies, memberFor } from "../store/index.ts";
+import { withCurrentPasswords } from "./current-passwords.ts";
 
 type Settings = Parameters<Situation["merge"]>[2];
 type Merge = (objects: readonly ManifestObject[]) => ReturnType<typeof mergeStored>;
@@ -65,6 +66,10 @@ export class Merger {
     if (!known.has(key)) this.#results.set(render.manifests, new Map([...[...known].slice(-1), [key, result]]));
     return result;
   };
+
+  /** See `Situation.withPasswords`. */
+  readonly withPasswords: NonNullable<Situation["withPasswords"]> = (addon, version, isRollback) =>
+    withCurrentPasswords(version, { bodies: this.#ports.bodies, addon, isRollback });
 
   /** The results that {@link merge} keeps for a render. Their manifests must stay in memory. */
   resultsOf({ manifests }: Render): Iterable<Manifests> {

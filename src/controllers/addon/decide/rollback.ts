@@ -11,6 +11,7 @@ import {
   isInstalled,
   type Member,
   type ObjectKey,
+  renderOf,
   type Version,
 } from "./state.ts";
 import { isRejected, wantedOf } from "./wanted.ts";
@@ -21,10 +22,16 @@ const REJECTED_PER_ADDON = 20;
 /** Whether restoring an entry would replace a generated value by one that the live object has never had. */
 export function isRefused(situation: Situation, entry: Entry, revision: number): boolean {
   return someMember(
-    entry.version.manifests,
+    withCurrentPasswords(situation, entry.version).manifests,
     (key, member) =>
       replacesValue(situation, key, member) && (wasNeverInUse(entry) || isNewerThan(situation, key, revision)),
   );
+}
+
+function withCurrentPasswords({ state, withPasswords }: Situation, version: Version): Version {
+  if (withPasswords === undefined || version.render === undefined) return version;
+  const addon = [...state.addons.values()].find((each) => renderOf(each, version.render) !== undefined);
+  return addon === undefined ? version : withPasswords(addon, version, true);
 }
 
 function replacesValue({ cluster }: Situation, key: ObjectKey, member: Member): boolean {
@@ -40,7 +47,8 @@ function isNewerThan({ state }: Situation, key: ObjectKey, revision: number): bo
 }
 
 /** The version that a rollback activates: the earlier one, except for the objects that stay as they are. */
-export function restoredVersion(situation: Situation, version: Version, cause: Cause): Version {
+export function restoredVersion(situation: Situation, stored: Version, cause: Cause): Version {
+  const version = withCurrentPasswords(situation, stored);
   const staying = [...version.manifests.members].flatMap(([key, own]): (readonly [ObjectKey, Member])[] => {
     const member = situation.state.inventory.get(key)?.member;
     const isOther = member !== undefined && member.digest !== own.digest && exists(situation, key);

@@ -12,6 +12,7 @@ import type {
   Settings,
   Source,
   State,
+  Version,
 } from "./state.ts";
 
 /** Everything that a decision may depend on. */
@@ -22,6 +23,8 @@ export interface Situation {
   readonly leader: Leader;
   /** Merges the overrides with this digest, and the package's mode and folder, into a render. Deterministic and cached. */
   readonly merge: (render: Render, overrides: Digest, settings: Pick<Settings, "mode" | "folder">) => Manifests;
+  /** Gives a version of a package with data the passwords of the one that ran last. Deterministic. Default: it keeps its own. */
+  readonly withPasswords?: (addon: Addon, version: Version, isRollback: boolean) => Version;
   /** Whether two add-ons declare an object alike, although the digests differ. Default: never. */
   readonly areAlike?: (a: Member, b: Member) => boolean;
   /** The add-on that a name in `after` means. Default: the name itself. */

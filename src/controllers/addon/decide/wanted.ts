@@ -33,11 +33,18 @@ export function wantedOf(situation: Situation, subject: Named): Version | undefi
 }
 
 /** A render with the accepted overrides. Only those that change its objects are a part of its content. */
-export function versionOf({ merge }: Pick<Situation, "merge">, addon: Addon, render: Render): Version {
+export function versionOf(
+  { merge, withPasswords }: Pick<Situation, "merge" | "withPasswords">,
+  addon: Addon,
+  render: Render,
+): Version {
   const manifests = merge(render, addon.source?.overrides ?? NO_OVERRIDES, addon.settings);
   const content = `${render.input} ${manifests.overridden ?? NO_OVERRIDES}`;
   const isDeferred = defersUpgrade(addon, render);
-  return { id: `${render.id} ${manifests.digest}`, content, render: render.id, isDeferred, manifests };
+  const version = { id: `${render.id} ${manifests.digest}`, content, render: render.id, isDeferred, manifests };
+  // A new render has chosen its passwords itself, and only it can carry out a refresh.
+  const isNew = render.id === addon.adopted || (render.id === addon.next && render.isForApis !== true);
+  return isNew ? version : (withPasswords?.(addon, version, false) ?? version);
 }
 
 function defersUpgrade({ settings }: Addon, render: Render): boolean {

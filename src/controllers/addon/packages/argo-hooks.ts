@@ -1,6 +1,6 @@
 import { KeelsonError } from "../../../errors/index.ts";
 import { byIdentity, describeHooksOutsideSync, identityOf, isHookOutsideSync } from "../../../manifest/index.ts";
-import type { Change } from "./change.ts";
+import type { Change } from "./step.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 import type { Outcome } from "./take-over-candidate.ts";
 

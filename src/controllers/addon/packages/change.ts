@@ -11,7 +11,6 @@ import {
   activeOf,
   isInstalled,
   NO_VERSION,
-  type RenderRequest,
   renderOf,
   type Render as Stored,
   UNMANAGED,
@@ -20,11 +19,12 @@ import { keysFor } from "../store/manifest-keys.ts";
 import { isWithClaimTemplates } from "../store/rendered.ts";
 import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { isRefresh, type Kept, withKeptPasswords } from "./kept-passwords.ts";
 import { inheriting, liveSources, storedSources, withKeptValues } from "./kept-values.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
 import { isOtherRelease } from "./release-change.ts";
-import type { StepContext } from "./step.ts";
+import type { Change } from "./step.ts";
 import { lastRender, loadRender } from "./stored-render.ts";
 import { returnToAdopted, takeOver } from "./take-over.ts";
 import type { Outcome, TakeOverContext } from "./take-over-candidate.ts";
@@ -34,14 +34,6 @@ import { usesHelm } from "./uses-helm.ts";
 
 /** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
 const ADOPTION_VALID_MS = 3_600_000;
-
-/** A request for the render of a package's files. */
-export interface Change extends StepContext {
-  readonly addon: Addon;
-  readonly found: IdentifiedPackage;
-  readonly request: RenderRequest;
-  readonly isPlan: boolean;
-}
 
 /** What has run before the change. */
 interface Past {
@@ -73,22 +65,30 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
 }
 
 async function outcomesOf(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
-  const { found, request, addon, ports, client, signal, isPlan } = change;
+  const { found, addon, ports, client, signal, isPlan } = change;
   const { stored, ran, isUpgrade } = await pastOf(change);
   const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
   const context = { client, signal, renders, overridden: ports.overridden, ...requestsOf(change) };
   const isChart = usesHelm(found);
-  const isRefresh = request.refresh !== undefined && request.refresh !== addon.refreshed;
   const returned =
-    isChart && ran?.adopted !== undefined && !isRefresh ? await returnToAdopted(ran, found, context) : undefined;
-  if (returned !== undefined) return [{ render: returned, isUpgrade, hasRun: true }];
+    isChart && ran?.adopted !== undefined && !isRefresh(change)
+      ? await returnToAdopted(ran, found, context)
+      : undefined;
+  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
+  const continues = ran !== undefined || (last !== undefined && hasLeftovers(change, last));
+  const keeping = { ...change, continues, isAccepted: context.accepted !== undefined };
+  const keep = (render: Render): Promise<Kept> => withKeptPasswords(render, renders, keeping);
+  if (returned !== undefined) return [{ render: (await keep(returned)).render, isUpgrade, hasRun: true }];
   if (isChart && ran?.chart === undefined) {
     const taken = await takeOver({ isInstalled: isUpgrade, isStored: isKnown(addon) }, found, context);
-    if (taken !== undefined) return taken;
+    // The copy of what another tool runs has an input of its own, and is not made from the files.
+    const kept = async (each: Outcome): Promise<Outcome> =>
+      each.input === undefined ? { ...each, render: (await keep(each.render)).render } : each;
+    if (taken !== undefined) return Promise.all(taken.map(kept));
   }
   if (ran !== undefined) rejectEmptiedFiles(ran, found);
   if (ran !== undefined) rejectEmptiedGenerators(ran, found);
-  const render = await withLiveValues(await renders.first(isUpgrade), { ...change, isUpgrade }, context);
+  const render = await withLiveValues(await keep(await renders.first(isUpgrade)), { ...change, isUpgrade }, context);
   const isSame =
     ran !== undefined &&
     isUpgrade &&
@@ -236,7 +236,7 @@ async function isDeletedByRollback(change: Change, ran: Render): Promise<boolean
  * @throws KeelsonError `Refused` if a hook could set a password for the leftover volumes that no Secret has
  */
 async function withLiveValues(
-  render: Render,
+  { render, alike }: Kept,
   change: Change & { isUpgrade: boolean },
   { renders, accepted }: TakeOverContext,
 ): Promise<Render> {
@@ -252,7 +252,7 @@ async function withLiveValues(
   const isLeft = last !== undefined && hasLeftovers(change, last);
   const stored = isLeft && last.input === found.input ? await loadRender(last, ports.view.bodies, signal) : undefined;
   if (live.size === 0 && (stored === undefined || render.generated?.size === 0)) return render;
-  const twin = await renders.again(isUpgrade);
+  const twin = alike(await renders.again(isUpgrade));
   const kept = withKeptValues(
     stored === undefined ? render : withKeptValues(render, twin, storedSources(stored)),
     twin,

@@ -3,7 +3,14 @@ import { findNeeds, type ObjectStatus, setObjects } from "../../../engine/index.
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { HookRef, Render } from "../../../history/index.ts";
 import { type Identity, identityOf, type ManifestObject } from "../../../manifest/index.ts";
-import { groupVersionKindOf, holdsData, isLongRunning, type ObjectRef, refKey } from "../../../object/index.ts";
+import {
+  groupVersionKindOf,
+  holdsData,
+  isCustomResource,
+  isLongRunning,
+  type ObjectRef,
+  refKey,
+} from "../../../object/index.ts";
 import {
   type Addon,
   activeOf,
@@ -96,7 +103,12 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
   const remaining = view.itemsOf(name).flatMap(([key]) => view.rowOf(key)?.live ?? []);
   const keepsSettings =
     render?.objects.some(isWithClaimTemplates) === true ||
-    remaining.some(({ terminating, ref }) => terminating === undefined && NEEDS_SETTINGS.includes(ref.kind));
+    addon.hookObjects?.some(({ kind }) => kind === "PersistentVolumeClaim") === true ||
+    render?.passwords !== undefined ||
+    remaining.some(
+      ({ terminating, ref }) =>
+        terminating === undefined && (NEEDS_SETTINGS.includes(ref.kind) || isCustomResource(ref)),
+    );
   const shared = hooksOfOthers(context);
   const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(identityOf(ref)));
   const required = isUnmanaged ? refs : await requiredOf(refs, context);

@@ -43,8 +43,11 @@ describe("the passwords of a chart", () => {
     expect(keptAfter(render(secret("password"), statefulSet(templates)))).toHaveLength(count);
   });
 
-  it("go if an upgrade drops them and keeps the volume", () => {
-    expect(keptAfter(withClaim, { remaining: [CLAIM] })).toEqual([]);
+  it("stay if an upgrade drops them and keeps the volume, unless they are known to have no password", () => {
+    const passwords = { "Secret/db/password data.name": { parts: [] } };
+
+    expect(keptAfter(withClaim, { remaining: [CLAIM] })).toHaveLength(2);
+    expect(keptAfter({ ...withClaim, passwords }, { remaining: [CLAIM] })).toEqual(["Secret/db/password"]);
   });
 
   it("stay when their version has expired", () => {

@@ -2,13 +2,16 @@ import { setTimeout } from "node:timers/promises";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { Render } from "../../../history/index.ts";
 import { type Identity, identityOf, type ManifestObject } from "../../../manifest/index.ts";
-import { digestOf, haveSameItems, MASKED_ANNOTATION } from "../../../object/index.ts";
+import { digestOf, haveSameItems, isSecret, MASKED_ANNOTATION } from "../../../object/index.ts";
 import {
   differences,
   firstExpiry,
   type Rendered,
   Renderer,
   type RenderSettings,
+  runProbes,
+  type Shapes,
+  shapesOf,
   withAdditions,
   withGenerated,
 } from "../../../render/index.ts";
@@ -174,7 +177,16 @@ export class ProgramRenders {
       firsts.set(isUpgrade, render);
       return render;
     };
-    return { renderer: this.#renderer, first, again: (isUpgrade) => this.#again(found, isUpgrade, options) };
+    const again = (isUpgrade: boolean): Promise<Render> => this.#again(found, isUpgrade, options);
+    return { renderer: this.#renderer, first, again, shapes: (render) => this.#shapes(found, render, options) };
+  }
+
+  async #shapes(found: IdentifiedPackage, render: Render, { client, signal }: Term): Promise<Shapes> {
+    const { objects: previous, hooks, generated, isUpgrade = false } = render;
+    const secrets = [...hooks, ...previous].filter((each) => isSecret(each) && generated?.has(identityOf(each)));
+    const context = { client, signal, previous };
+    const probes = await runProbes(found, { ...context, renderer: this.#renderer, secrets, isUpgrade });
+    return shapesOf(probes ?? { base: render, random: await this.#again(found, isUpgrade, context), isInexact: true });
   }
 
   /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */

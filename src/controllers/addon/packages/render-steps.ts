@@ -16,13 +16,14 @@ import { keysFor } from "../store/manifest-keys.ts";
 import { apisDigest, renderedOf } from "../store/rendered.ts";
 import { rejectArgoHooks } from "./argo-hooks.ts";
 import { type CapabilityReader, isOutdated } from "./capabilities.ts";
-import { type Change, checkAddedObjects, listedRender, renderChange } from "./change.ts";
+import { checkAddedObjects, listedRender, renderChange } from "./change.ts";
 import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { withKeptPasswords } from "./kept-passwords.ts";
 import { liveSources, withKeptValues } from "./kept-values.ts";
 import type { PackageFiles } from "./package-files.ts";
 import type { PackagesPorts } from "./ports.ts";
 import type { ProgramRenders } from "./program-renders.ts";
-import { editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
+import { type Change, editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 import type { Outcome } from "./take-over-candidate.ts";
 
@@ -119,7 +120,8 @@ export class RenderSteps {
       previous: render.objects,
     });
     const live = await liveSources(render, { objects, hooks: [] }, change);
-    const kept = withKeptValues(render, await renders.again(render.isUpgrade === true), live);
+    const own = await withKeptPasswords(render, renders, { ...change, continues: true });
+    const kept = withKeptValues(own.render, own.alike(await renders.again(render.isUpgrade === true)), live);
     // An object that the watches report may be gone. Its uid ends the request all the same.
     const inherited = new Map(kept.inherited);
     for (const { object, key } of asked) inherited.set(identityOf(object), ports.view.rowOf(key)?.live?.uid ?? "");

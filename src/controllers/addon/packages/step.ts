@@ -1,12 +1,21 @@
 import type { Term } from "../../../runtime/index.ts";
 import { addonIdentity } from "../config-maps/identity.ts";
-import { type Addon, Draft, type Render } from "../decide/index.ts";
+import { type Addon, Draft, type Render, type RenderRequest } from "../decide/index.ts";
+import type { IdentifiedPackage } from "./inputs.ts";
 import type { PackagesPorts } from "./ports.ts";
 
 /** What a step of one package works with. */
 export interface StepContext extends Term {
   readonly name: string;
   readonly ports: PackagesPorts;
+}
+
+/** A request for the render of a package's files. */
+export interface Change extends StepContext {
+  readonly addon: Addon;
+  readonly found: IdentifiedPackage;
+  readonly request: RenderRequest;
+  readonly isPlan: boolean;
 }
 
 /** One piece of work on a package. A package runs one at a time. */

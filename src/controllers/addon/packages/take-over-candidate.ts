@@ -1,5 +1,5 @@
 import type { Render } from "../../../history/index.ts";
-import type { Renderer } from "../../../render/index.ts";
+import type { Renderer, Shapes } from "../../../render/index.ts";
 import type { Rendered } from "../decide/index.ts";
 import type { DryRun, DryRunContext } from "./take-over-dry-run.ts";
 
@@ -16,6 +16,8 @@ export interface Renders {
    * values.
    */
   again(isUpgrade: boolean): Promise<Render>;
+  /** Where a render of this input has generated values. */
+  shapes(render: Render): Promise<Shapes>;
 }
 
 /** The dependencies for taking over a chart that is already installed. */

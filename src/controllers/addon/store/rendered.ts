@@ -10,7 +10,7 @@ import {
   maskedValuesOf,
   parseJson,
 } from "../../../object/index.ts";
-import { type HookPhase, type Member, manifestsOf, type Rendered } from "../decide/index.ts";
+import { type HookPhase, type Member, manifestsOf, type Rendered, type Render as Stored } from "../decide/index.ts";
 import { memberFor } from "./members.ts";
 
 /**
@@ -68,7 +68,13 @@ export function isWithClaimTemplates({ kind, body }: ManifestObject): boolean {
   return Array.isArray(templates) && templates.length > 0;
 }
 
-function isVolume(object: ManifestObject): boolean {
+/** Whether a stored render has a volume, also as a hook. */
+export function storesVolumes({ details, hookManifests = [] }: Stored): boolean {
+  return details?.volumes !== undefined || hookManifests.some(({ role }) => role === "volume");
+}
+
+/** Whether an object is a claim, or makes claims. */
+export function isVolume(object: ManifestObject): boolean {
   return object.kind === "PersistentVolumeClaim" || isWithClaimTemplates(object);
 }
 
@@ -80,8 +86,8 @@ function isGenerated(object: ManifestObject, render: Render, keyOf: (manifest: M
   return MASKED_ANNOTATION in object.annotations;
 }
 
-/** A render masks all generated values outside of a Secret's data. */
-function valuesOf(object: ManifestObject): Digest {
+/** See `Member.values`. A render masks all generated values outside of a Secret's data. */
+export function valuesOf(object: ManifestObject): Digest {
   const tree = treeOf(object);
   return digestOf(object.kind === "Secret" ? (tree.data ?? {}) : maskedValuesOf(tree));
 }

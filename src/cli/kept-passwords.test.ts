@@ -1,0 +1,279 @@
+import { createHash } from "node:crypto";
+import { describe, expect, it } from "vitest";
+import {
+  archiveOf,
+  chartOf,
+  configMap,
+  descriptor,
+  type Files,
+  inFolder,
+  LACKS_PROGRAMS,
+} from "../render/packages.case.ts";
+import { cluster } from "./environments.case.ts";
+import * as operations from "./operations.ts";
+import { runCli } from "./test-host.case.ts";
+
+const object = (kind: string, name: string, rest: string, annotations = ""): string =>
+  `---\napiVersion: v1\nkind: ${kind}\nmetadata:\n  name: ${name}\n  annotations: {${annotations}}\n${rest}\n`;
+const secret = (fields: string, name = "db", annotations = ""): string =>
+  object("Secret", name, `stringData:\n  ${fields.replaceAll("\n", "\n  ")}`, annotations);
+const CLAIM = object(
+  "PersistentVolumeClaim",
+  "data",
+  "spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}",
+);
+const APP = configMap("app", "{{ .Values.v }}");
+const RANDOM = "{{ $p := randAlphaNum 24 }}\n";
+const LOOKED_UP = `{{ $p := dig "data" "password" (randAlphaNum 24 | b64enc) (lookup "v1" "Secret" "default" "db") | b64dec }}\n`;
+const WITH_URL = secret("password: '{{ $p }}'\nurl: 'db://user:{{ $p }}@host/{{ .Values.v }}'");
+const sha256 = (text = ""): string => createHash("sha256").update(text).digest("hex");
+
+const db = (template: string, v = "one", values = {}): Files =>
+  inFolder("db", {
+    ...chartOf(template + APP),
+    "keelson.yaml": descriptor({ chart: "chart", values: { v, ...values } }, "db", "default"),
+  });
+
+async function installed(files: Files) {
+  const made = await cluster({
+    ...files,
+    "other/keelson.yaml": descriptor({ manifests: ["a.yaml"] }, "other", "default"),
+    "other/a.yaml": configMap("other"),
+  });
+  const path = (name: string): string => `/api/v1/namespaces/default/secrets/${name}`;
+  const run = async (...lines: readonly string[]): Promise<void> => {
+    for (const line of lines) {
+      const { code, out, err } = await made.run(line);
+      expect(code, `${line}: ${out}${err}`).toBe(0);
+    }
+  };
+  await run("apply DIR");
+  return {
+    ...made,
+    must: run,
+    async apply(edited: Files): Promise<void> {
+      made.write(edited);
+      await run("apply DIR");
+    },
+    async fields(name = "db"): Promise<Record<string, string>> {
+      const { data } = JSON.parse((await made.client.raw("GET", path(name))).body);
+      return Object.fromEntries(Object.entries(data).map(([key, text]) => [key, atob(String(text))]));
+    },
+    patch: (stringData: object) =>
+      made.client.raw("PATCH", `${path("db")}?fieldManager=kubectl-patch`, {
+        body: JSON.stringify({ stringData }),
+        headers: { "content-type": "application/merge-patch+json" },
+      }),
+    refresh: (answer: string) => runCli(["refresh", "db"], { operations, environment: made.environment, answer }),
+    remove: () => made.client.raw("DELETE", path("db")),
+  };
+}
+
+describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () => {
+  it("keeps its passwords and their copies through an edit, and loses no part of the edit", async () => {
+    const template = [
+      RANDOM,
+      CLAIM,
+      WITH_URL,
+      secret(
+        [
+          "hash: '{{ sha256sum $p }}'",
+          `login: '{{ htpasswd "user" $p }}'`,
+          `declared: '{{ htpasswd "user" .Values.v }}'`,
+          `auth: '{{ print .Values.v ":" $p | b64enc }}'`,
+          "id: '{{ uuidv4 }}'",
+          'file: "host={{ .Values.v }}\\nkey={{ randAscii 20 | b64enc }}\\npin={{ randNumeric 4 }}"',
+          `signing: {{ genPrivateKey "ed25519" | quote }}`,
+          `{{- $key := genPrivateKey "ecdsa" }}`,
+          "tls.key: {{ $key | quote }}",
+          `tls.crt: {{ (genCAWithKey "ca" 365 $key).Cert | quote }}`,
+        ].join("\n"),
+        "more",
+      ),
+      secret("token: '{{ randAlpha 16 }}'\npassword: '{{ $p }}'", "hook", "helm.sh/hook: 'pre-install,pre-upgrade'"),
+      configMap("copy", "password={{ $p }}"),
+      configMap("restart", "{{ randAlphaNum 8 }}"),
+    ].join("");
+    const { apply, fields, data, write, run } = await installed(db(template));
+    const [{ password }, more, hook, restart] = [
+      await fields(),
+      await fields("more"),
+      await fields("hook"),
+      await data("restart"),
+    ];
+
+    write(db(template, "two"));
+    const [plan] = JSON.parse((await run("plan DIR -o json")).out).packages;
+    await apply({});
+
+    expect(await fields()).toEqual({ password, url: `db://user:${password}@host/two` });
+    const after = await fields("more");
+    const changed = ["auth", "declared", "file", "tls.crt", "tls.key"];
+    expect(
+      Object.keys(after)
+        .filter((key) => after[key] !== more[key])
+        .sort(),
+    ).toEqual(changed);
+    expect(after).toMatchObject({ auth: btoa(`two:${password}`), file: more.file?.replace("host=one", "host=two") });
+    expect([await fields("hook"), await data("copy")]).toEqual([hook, { v: `password=${password}` }]);
+    expect(await data("restart")).not.toEqual(restart);
+    expect(plan.replaced.toSorted()).toEqual([
+      "ConfigMap restart: data.v",
+      "Secret more: data.declared",
+      'Secret more: data["tls.crt"]',
+      'Secret more: data["tls.key"]',
+    ]);
+  });
+
+  it("waits and names the field if a hash covers both a generated and an edited value", async () => {
+    const template = RANDOM + CLAIM + secret("salt: '{{ $p }}'\nhash: '{{ print $p .Values.given | sha256sum }}'");
+    const { apply, fields, data, write, run, must } = await installed(db(template, "one", { given: "a" }));
+    const before = await fields();
+    await apply(db(template, "two", { given: "a" }));
+
+    write(db(template, "three", { given: "b" }));
+    const { code, out, err } = await run("apply DIR");
+
+    expect([code, await data("app"), await fields()]).toEqual([1, { v: "two" }, before]);
+    expect(out + err).toMatch(/Secret db: data\.hash is computed from .* keelson refresh db/);
+    await must("refresh db", "apply DIR");
+    const after = await fields();
+    expect(after.hash).toBe(sha256(`${after.salt}b`));
+  });
+
+  it("changes a checksum only with its content", async () => {
+    const files = (v: string, host: string): Files => ({
+      ...db(
+        CLAIM +
+          configMap(
+            "pod",
+            "1",
+            `checksum/secret: '{{ include (print $.Template.BasePath "/secret.yaml") . | sha256sum }}'`,
+          ),
+        v,
+        { host },
+      ),
+      "db/chart/templates/secret.yaml": secret("url: 'db://user:{{ randAlphaNum 24 }}@{{ .Values.host }}'"),
+    });
+    const { apply, client, fields } = await installed(files("one", "a"));
+    const checksum = async (): Promise<string> =>
+      JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/configmaps/pod")).body).metadata.annotations[
+        "checksum/secret"
+      ];
+    const [first, { url }] = [await checksum(), await fields()];
+
+    await apply(files("two", "a"));
+    expect(await checksum()).toBe(first);
+    await apply(files("two", "b"));
+
+    expect(await checksum()).not.toBe(first);
+    expect(await fields()).toEqual({ url: url?.replace(/@a$/, "@b") });
+  });
+
+  it("keeps a password through a version that drops its Secret, and one that renames it", async () => {
+    const { apply, fields, write, run } = await installed(db(RANDOM + CLAIM + WITH_URL));
+    const { password } = await fields();
+
+    write(db(CLAIM, "two"));
+    await run("apply DIR");
+    expect(await fields()).toMatchObject({ password });
+    await apply(db(RANDOM + CLAIM + WITH_URL, "three"));
+    expect(await fields()).toEqual({ password, url: `db://user:${password}@host/three` });
+    write(db(RANDOM + CLAIM + secret("password: '{{ $p }}'", "renamed")));
+    await run("apply DIR");
+
+    expect(await fields("renamed")).toEqual({ password });
+  });
+
+  it("keeps the password of a chart archive in helmCharts", async () => {
+    const archive = archiveOf({ ...chartOf(LOOKED_UP + CLAIM + WITH_URL), "chart/values.yaml": "{}" });
+    const entry = {
+      name: "tiny",
+      version: "1.0.0",
+      repo: "https://charts.example.test",
+      releaseName: "db",
+      namespace: "default",
+    };
+    const files = (v: string): Files =>
+      inFolder("db", {
+        "keelson.yaml": descriptor({ kustomize: "." }, "db", "default"),
+        "charts/tiny-1.0.0.tgz": archive,
+        "kustomization.yaml": JSON.stringify({ helmCharts: [{ ...entry, valuesInline: { v } }] }),
+      });
+    const { apply, fields } = await installed(files("one"));
+    const { password } = await fields();
+
+    await apply(files("two"));
+
+    expect(await fields()).toEqual({ password, url: `db://user:${password}@host/two` });
+  });
+
+  it("gets another password only from a refresh, which a rollback keeps and --undo takes back", async () => {
+    const template = RANDOM + CLAIM + WITH_URL;
+    const { apply, fields, must, run } = await installed(db(template));
+    const first = (await fields()).password;
+    const revision = JSON.parse((await run("history -o json")).out).revisions.at(-1).revision;
+    await must("refresh db", "apply DIR");
+    const { password } = await fields();
+    await apply(db(template, "two"));
+
+    expect((await run(`rollback db ${revision} --dry-run`)).out).not.toContain("data.password");
+    await must(`rollback db ${revision}`, "apply DIR");
+    expect(password).not.toBe(first);
+    expect(await fields()).toEqual({ password, url: `db://user:${password}@host/one` });
+    await must("resume db", "refresh db --undo", "apply DIR");
+
+    expect(await fields()).toEqual({ password: first, url: `db://user:${first}@host/two` });
+    expect((await run("refresh db --undo")).err).toContain("no refresh to undo");
+  });
+
+  it("asks before a refresh, and undoes several in turn", async () => {
+    const { fields, must, refresh, run } = await installed(db(RANDOM + CLAIM + WITH_URL));
+    const first = await fields();
+
+    expect(await refresh("n")).toMatchObject({ code: 1, out: expect.stringContaining("its volumes may need") });
+    await must("apply DIR");
+    expect(await fields()).toEqual(first);
+    await refresh("y");
+    await must("apply DIR");
+    const second = await fields();
+    await must("refresh db", "apply DIR", "refresh db --undo", "apply DIR");
+    expect([await fields(), second.password === first.password]).toEqual([second, false]);
+    await must("refresh db --undo", "apply DIR");
+
+    expect(await fields()).toEqual(first);
+    expect((await run("refresh db --undo")).err).toContain("no refresh to undo");
+  });
+
+  it("waits if it cannot tell whether an edit concerns a generated field, until the user accepts", async () => {
+    // The chart rejects a probe, whose password has another length.
+    const strict = '{{ if ne (len $p) 24 }}{{ fail "length" }}{{ end }}\n';
+    const template = RANDOM + strict + CLAIM + WITH_URL + secret(`login: '{{ htpasswd "user" .Values.v }}'`, "login");
+    const { fields, write, run, must } = await installed(db(template));
+    const [{ password }, login] = [await fields(), await fields("login")];
+
+    write(db(template, "two"));
+    const { code, out, err } = await run("apply DIR");
+    expect([code, (await fields()).url]).toEqual([1, `db://user:${password}@host/one`]);
+    expect(out + err).toMatch(/Secret login: data\.login is generated, .* keelson adopt helm\/db/);
+    await must("adopt helm/db", "apply DIR");
+
+    expect([(await fields()).url, await fields("login")]).toEqual([`db://user:${password}@host/two`, login]);
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a package without data", { timeout: 60_000 }, () => {
+  it("gets a new password with each upgrade, and its Secret is repaired", async () => {
+    const template = LOOKED_UP + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key");
+    const { apply, fields, patch, must, refresh } = await installed(db(template));
+    const [before, key] = [await fields(), await fields("key")];
+
+    await patch({ password: "drift" });
+    await must("apply DIR");
+    expect(await fields()).toEqual(before);
+    await apply(db(template, "two"));
+
+    expect(await fields("key")).not.toEqual(key);
+    expect((await refresh("n")).code).toBe(0);
+  });
+});

@@ -1,0 +1,89 @@
+// Reads and changes the text fields of manifests. A text has one character for each byte, and a Secret's data is decoded.
+import { identityOf, inPackage, loadText, type ManifestObject, namespaceOf } from "../../manifest/index.ts";
+import {
+  type FieldPath,
+  formatPath,
+  isJsonObject,
+  isSecret,
+  type KubeObject,
+  parseJson,
+  stringifyJson,
+} from "../../object/index.ts";
+
+/** One text in an object. */
+export interface Field {
+  /** The object's identity and the path: `Secret/shop/db data.password`. */
+  readonly id: string;
+  readonly path: FieldPath;
+  readonly text: string;
+  /** It is in the data of a Secret. */
+  readonly isSecret: boolean;
+}
+
+/** Some objects and hooks of a package. */
+export interface Output {
+  readonly objects: readonly ManifestObject[];
+  readonly hooks: readonly ManifestObject[];
+  /** The package's namespace, which hooks do not know. */
+  readonly namespace: string;
+}
+
+/** The identity of an object or hook in its package's namespace. */
+export function placeOf(object: ManifestObject, namespace: string): string {
+  const { apiVersion, kind, name } = object;
+  return identityOf({ apiVersion, kind, name, namespace: namespaceOf(object) ?? namespace });
+}
+
+/** The fields of an object. `content` can be its live form. */
+export function fieldsOf(object: ManifestObject, namespace: string, content?: KubeObject): readonly Field[] {
+  const fields: Field[] = [];
+  mapTree(content ?? wholeOf(object), placeOf(object, namespace), (field) => {
+    fields.push(field);
+    return field.text;
+  });
+  return fields;
+}
+
+/** The texts of these objects, by the id of their field. */
+export function textsOf(objects: readonly ManifestObject[], namespace: string): ReadonlyMap<string, string> {
+  return new Map(objects.flatMap((object) => fieldsOf(object, namespace)).map(({ id, text }) => [id, text]));
+}
+
+/** An object with other texts. It is the same object if none changes. */
+export function mapFields(
+  object: ManifestObject,
+  namespace: string,
+  convert: (field: Field) => string,
+): ManifestObject {
+  const before = wholeOf(object);
+  const text = stringifyJson(mapTree(before, placeOf(object, namespace), convert));
+  const [loaded] = text === stringifyJson(before) ? [] : loadText(text, object.origin.file).objects;
+  if (loaded === undefined) return object;
+  const changed = { ...object, ...loaded, origin: object.origin, warnings: object.warnings };
+  return object.package === undefined ? changed : inPackage(changed, object.package);
+}
+
+/** Names a field for a user: `Secret db: data.password`. */
+export function describeField(id: string): string {
+  const [, kind, name, path] = /^([^./]+)[^/]*\/[^/]*\/(\S+) (.*)$/s.exec(id) ?? [];
+  return `${kind} ${name}: ${path}`;
+}
+
+function wholeOf({ initial, body }: ManifestObject): KubeObject {
+  return parseJson(initial ?? body) as KubeObject;
+}
+
+function mapTree(tree: KubeObject, place: string, convert: (field: Field) => string): unknown {
+  const visit = (value: unknown, path: FieldPath): unknown => {
+    if (Array.isArray(value)) return value.map((item, at) => visit(item, [...path, at]));
+    if (isJsonObject(value))
+      return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, visit(part, [...path, key])]));
+    if (typeof value !== "string") return value;
+    const isData = path[0] === "data" && isSecret(tree);
+    const encoding = isData ? "base64" : "utf8";
+    const text = Buffer.from(value, encoding).toString("latin1");
+    const changed = convert({ id: `${place} ${formatPath(path)}`, path, text, isSecret: isData });
+    return changed === text ? value : Buffer.from(changed, "latin1").toString(encoding);
+  };
+  return visit(tree, []);
+}
