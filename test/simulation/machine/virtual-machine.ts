@@ -1,3 +1,4 @@
+import { EventEmitter } from "node:events";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname } from "node:path";
@@ -153,7 +154,8 @@ export class VirtualMachine implements Machine {
       child_process: only("child_process", childProcessModule({ files, network, sleep, random })),
       "timers/promises": only("timers/promises", { setTimeout: sleep, setImmediate: () => sleep() }),
       os: { ...real("node:os"), hostname: () => "workstation", tmpdir: () => "/tmp" },
-      events: { ...real("node:events"), setMaxListeners },
+      // The module is also the class `EventEmitter`, which sonic-boom extends.
+      events: Object.assign(class extends EventEmitter {}, { setMaxListeners }),
       zlib: { ...zlib, gzipSync, gunzipSync, gzip: later(gzipSync), gunzip: later(gunzipSync) },
       crypto: { ...real("node:crypto"), randomBytes, randomUUID: () => [4, 2, 2, 2, 6].map(hex).join("-") },
       // Replace `vm` with a direct call, for speed. Keelson uses `vm` to limit a parser's CPU time, and the real module
