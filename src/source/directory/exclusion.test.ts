@@ -2,14 +2,32 @@ import { spawnSync } from "node:child_process";
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
+import { contentDigest } from "../../manifest/index.ts";
 import { folderOf, writeFiles } from "../../render/packages.case.ts";
 import { LACKS_GIT } from "../git/repository.case.ts";
 import { DirectorySource } from "./directory-source.ts";
+import { exclusionOf } from "./exclusion.ts";
 import { nodeFileSystem } from "./file-system.ts";
 import { scanDirectory } from "./scan.ts";
 
 const FILES = ["a.yaml", "B.yaml", "a b.yaml", "x/a.yaml", "x/y/a.yaml", "x/y/c.json", "y/x/c.json", ".h/a.yaml"];
-const PARTS = ["a.yaml", "b.yaml", "x", "y", "*", "**", "*.yaml", "?.json", "[a-c]*", ".h", "a\\ b.yaml"];
+const PARTS = [
+  "a.yaml",
+  "b.yaml",
+  "x",
+  "y",
+  "*",
+  "**",
+  "*.yaml",
+  "?.json",
+  "[a-c]*",
+  "[!a].yaml",
+  "[^x]",
+  "[[:upper:]]*",
+  "[![:lower:]]*",
+  ".h",
+  "a\\ b.yaml",
+];
 
 const pattern = fc
   .tuple(
@@ -32,7 +50,7 @@ it.skipIf(LACKS_GIT)("excludes the files that Git ignores with the same patterns
       FILES.filter((path) => kept.includes(path)).sort(),
     );
   });
-  fc.assert(property, { numRuns: 60 });
+  fc.assert(property, { numRuns: 100 });
 });
 
 it.each([
@@ -66,4 +84,14 @@ it("shows a new pattern only once the files that it hides have left the snapshot
   expect(await scan()).toEqual([1, undefined]);
   await clock.advance(1_000);
   expect(await scan()).toEqual([0, ["a.yaml"]]);
+});
+
+it.each([
+  ["[a-c].yaml", false],
+  ["[!a].yaml", true],
+  ["[[:digit:]].yaml", true],
+])("counts %s as changed since a release that misread classes: %s", (patterns, isChanged) => {
+  const earlier = contentDigest(JSON.stringify([[patterns], []]));
+
+  expect(exclusionOf(nodeFileSystem, { root: "/", patterns, paths: [] }).digest !== earlier).toBe(isChanged);
 });

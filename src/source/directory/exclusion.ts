@@ -38,7 +38,9 @@ export function exclusionOf(
     }
   };
   const lines = patterns.split(/\r?\n/).filter((line) => line.trim() !== "" && !line.startsWith("#"));
-  return { digest: contentDigest(JSON.stringify([lines, paths.filter(isPackage).sort()])), paths };
+  // Earlier releases misread these classes, so such patterns count as changed.
+  const reading = lines.some((line) => /\[[!^:]/.test(line)) ? ["classes"] : [];
+  return { digest: contentDigest(JSON.stringify([lines, paths.filter(isPackage).sort(), ...reading])), paths };
 }
 
 /**
