@@ -3,6 +3,7 @@ import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
   digestOf,
+  IGNORE_DRIFT_ANNOTATION,
   IGNORE_FIELDS_ANNOTATION,
   isJsonObject,
   type JsonObject,
@@ -68,7 +69,10 @@ function withLiveValues(desired: DesiredObject, live: KubeObject): DesiredObject
 
 /** Whether the manifest uses `keelson.dev/ignore-fields` to leave fields to other field managers. */
 export function ignoresFields({ manifest }: DesiredObject): boolean {
-  return manifest.initial !== undefined || manifest.annotations[IGNORE_FIELDS_ANNOTATION] !== undefined;
+  return (
+    manifest.initial !== undefined ||
+    (manifest.annotations[IGNORE_FIELDS_ANNOTATION] ?? manifest.annotations[IGNORE_DRIFT_ANNOTATION]) !== undefined
+  );
 }
 
 /**

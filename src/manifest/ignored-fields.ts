@@ -1,10 +1,13 @@
 import {
+  digestOf,
   equalJson,
   type FieldSet,
   fieldOf,
   formatPath,
   guessKeyNames,
+  IGNORE_DRIFT_ANNOTATION,
   IGNORE_FIELDS_ANNOTATION,
+  IGNORED_VALUES_ANNOTATION,
   isJsonObject,
   isLeaf,
   itemFields,
@@ -19,22 +22,28 @@ import { parseFieldPath, type Selector, selectsItem, splitFieldPaths } from "./f
 
 type Path = readonly Selector[];
 
+const ANNOTATIONS: readonly string[] = [IGNORE_FIELDS_ANNOTATION, IGNORE_DRIFT_ANNOTATION];
 /** The fields that identify an object cannot be ignored. */
 const IDENTITY = new Set(["apiVersion", "kind", "metadata", "metadata.name", "metadata.namespace"]);
 
 /**
  * The paths of the fields that Keelson leaves to other field managers. These are injected CA bundles, and the fields in the
- * annotation `keelson.dev/ignore-fields`. `invalid` lists the annotation's unusable entries: malformed paths, and fields
- * that identify the object, such as `metadata.name`.
+ * annotations `keelson.dev/ignore-fields` and `keelson.dev/ignore-drift`. `invalid` lists their unusable entries: malformed
+ * paths, and fields that identify the object, such as `metadata.name`.
  */
-export function ignoredFieldsOf(object: JsonObject): {
+export function ignoredFieldsOf(
+  object: JsonObject,
+  annotations: readonly string[] = ANNOTATIONS,
+): {
   readonly paths: readonly Path[];
   readonly invalid: readonly string[];
 } {
-  const setting = fieldOf(fieldOf(object.metadata, "annotations"), IGNORE_FIELDS_ANNOTATION);
   const paths: Path[] = [];
   const invalid: string[] = [];
-  for (const text of [...(typeof setting === "string" ? splitFieldPaths(setting) : []), ...injectedFieldsOf(object)]) {
+  for (const text of [
+    ...annotations.flatMap((key) => splitFieldPaths(annotationOf(object, key))),
+    ...injectedFieldsOf(object),
+  ]) {
     const path = parseFieldPath(text);
     if (path === undefined || IDENTITY.has(text.replace(/^\./, ""))) invalid.push(text);
     else paths.push(path);
@@ -47,10 +56,14 @@ export function ignoredFieldsOf(object: JsonObject): {
  * `data["tls.key"]`. This happens once, when the manifest is loaded, so that it cannot change the meaning of a stored revision.
  */
 export function withDataPaths(object: JsonObject): JsonObject {
+  return ANNOTATIONS.reduce(withDataPathsIn, object);
+}
+
+function withDataPathsIn(object: JsonObject, annotation: string): JsonObject {
   const { apiVersion, kind, metadata } = object;
   if (apiVersion !== "v1" || (kind !== "Secret" && kind !== "ConfigMap") || !isJsonObject(metadata)) return object;
   const { annotations } = metadata;
-  const setting = fieldOf(annotations, IGNORE_FIELDS_ANNOTATION);
+  const setting = fieldOf(annotations, annotation);
   if (typeof setting !== "string" || !isJsonObject(annotations)) return object;
   const written = splitFieldPaths(setting);
   const stored = written.map((text) =>
@@ -59,8 +72,35 @@ export function withDataPaths(object: JsonObject): JsonObject {
       .replace(/^\.?(data|binaryData)\.([\w-]*\.[\w.-]*)$/, (_, map: string, key: string) => formatPath([map, key])),
   );
   if (equalJson(stored, written)) return object;
-  const rewritten = { ...annotations, [IGNORE_FIELDS_ANNOTATION]: stored.join(", ") };
+  const rewritten = { ...annotations, [annotation]: stored.join(", ") };
   return { ...object, metadata: { ...metadata, annotations: rewritten } };
+}
+
+/** Adds the digest of the values that `keelson.dev/ignore-drift` lists, so that an edit of one changes the applied object. */
+export function withIgnoredDigest(object: JsonObject): JsonObject {
+  const paths = splitFieldPaths(annotationOf(object, IGNORE_DRIFT_ANNOTATION)).map(
+    (text) => parseFieldPath(text) ?? [],
+  );
+  const values = paths.flatMap((path) =>
+    path.length === 0 ? [] : path.reduce<readonly unknown[]>(selected, [object]),
+  );
+  if (values.length === 0) return object;
+  const metadata = Object(object.metadata);
+  const annotations = { ...metadata.annotations, [IGNORED_VALUES_ANNOTATION]: digestOf(values) };
+  return { ...object, metadata: { ...metadata, annotations } };
+}
+
+function selected(values: readonly unknown[], selector: Selector): readonly unknown[] {
+  return values.flatMap((value) => {
+    if (Array.isArray(value)) return value.filter((item, index) => selectsItem(selector, item, index));
+    const part = selector.kind === "field" ? fieldOf(value, selector.name) : undefined;
+    return part === undefined ? [] : [part];
+  });
+}
+
+function annotationOf({ metadata }: JsonObject, key: string): string {
+  const text = fieldOf(fieldOf(metadata, "annotations"), key);
+  return typeof text === "string" ? text : "";
 }
 
 /** The object without the fields at these paths. */
@@ -69,14 +109,19 @@ export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[])
 }
 
 /**
- * Returns the manifest to apply to `live`, with the ignored fields removed. There are two exceptions:
+ * Returns the manifest to apply to `live`, with the ignored fields removed. There are three exceptions:
+ * - The fields of `keelson.dev/ignore-drift` stay if one of them was edited since the last apply.
  * - Inside an atomic list or map, an ignored field is set to its live value. An apply replaces the whole list or map, so
  *   omitting the field would delete it.
  * - In a list item that `live` does not have yet, an ignored field keeps the manifest's value.
  */
 export function withLiveIgnoredFields(object: JsonObject, live: KubeObject): JsonObject {
   const root = { value: live, fields: shapeOf(live) };
-  return stripEmptyContainers(ignoredFieldsOf(object).paths.reduce((rest, path) => inObject(rest, path, root), object));
+  const applied = annotationOf(live, IGNORED_VALUES_ANNOTATION);
+  const wasIgnored = annotationOf(live, IGNORE_DRIFT_ANNOTATION) === annotationOf(object, IGNORE_DRIFT_ANNOTATION);
+  const isEdited = wasIgnored && applied !== annotationOf(object, IGNORED_VALUES_ANNOTATION);
+  const { paths } = ignoredFieldsOf(object, isEdited ? [IGNORE_FIELDS_ANNOTATION] : ANNOTATIONS);
+  return stripEmptyContainers(paths.reduce((rest, path) => inObject(rest, path, root), object));
 }
 
 /** A part of the live object, with the managedFields of all managers for that part. */

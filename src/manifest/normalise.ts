@@ -11,7 +11,7 @@ import {
 } from "../object/index.ts";
 import { controllerAnnotationsOf, withoutPlaceholders } from "./controller-fields.ts";
 import { stripEmptyContainers } from "./empty-containers.ts";
-import { ignoredFieldsOf, withDataPaths, withoutIgnoredFields } from "./ignored-fields.ts";
+import { ignoredFieldsOf, withDataPaths, withIgnoredDigest, withoutIgnoredFields } from "./ignored-fields.ts";
 import { type DuplicateKeys, isBuiltIn, withoutDuplicateKeys } from "./keyed-lists.ts";
 
 /** A change that normalisation made to an object, to be reported to the manifest's author as a warning. */
@@ -58,7 +58,8 @@ export function normalise(input: JsonObject): Normalised {
   let object = withoutNulls(stripServerFields(input, findings));
   object = withData(withDataPaths(object));
   object = withoutPlaceholders(withoutAggregatedRules(object));
-  const { object: unique, duplicates } = withoutDuplicateKeys(object);
+  const { object: listed, duplicates } = withoutDuplicateKeys(object);
+  const unique = withIgnoredDigest(listed);
   for (const { path, keys } of duplicates) {
     const message = `${formatPath(path)}: ${keys.join(" and ")} appears more than once: the last is used, remove the others`;
     findings.push({ message, path });

@@ -46,6 +46,14 @@ export const SYSTEM_NAMESPACES: ReadonlySet<string> = new Set([
 ]);
 /** Annotation: the add-ons that have to be in sync and ready before this object or package is installed or upgraded. */
 export const AFTER_ANNOTATION = "keelson.dev/after";
+/** On a descriptor: like {@link AFTER_ANNOTATION}, but only until the package is installed. */
+export const INSTALL_AFTER_ANNOTATION = "keelson.dev/install-after";
+/** Like `keelson.dev/ignore-fields`, but an edit of these fields in the manifest is applied. */
+export const IGNORE_DRIFT_ANNOTATION = "keelson.dev/ignore-drift";
+/** The digest of the manifest's values for the fields in {@link IGNORE_DRIFT_ANNOTATION}. */
+export const IGNORED_VALUES_ANNOTATION = "keelson.dev/ignored-digest";
+/** On a ConfigMap or Secret that packages read: the object `NAMESPACE/NAME` that it is a copy of. */
+export const COPY_ANNOTATION = "source.keelson.dev/copy-of";
 /** Annotation: how long an upgrade of this add-on may stay unhealthy before it is rolled back. */
 export const ROLLBACK_AFTER_ANNOTATION = "keelson.dev/rollback-after";
 /** Annotation: `allowed` lets Keelson apply a SOPS-encrypted object unchanged, for another controller to decrypt. */

@@ -6,6 +6,7 @@ import {
   AFTER_ANNOTATION,
   fieldOf,
   formatPath,
+  INSTALL_AFTER_ANNOTATION,
   isJsonObject,
   isMaskAnnotation,
   type JsonObject,
@@ -153,6 +154,7 @@ export const IGNORE_VALUES_ANNOTATION = "keelson.dev/ignore-values";
 /** The Keelson annotations that apply to a whole package. */
 export const DESCRIPTOR_ANNOTATIONS: readonly string[] = [
   AFTER_ANNOTATION,
+  INSTALL_AFTER_ANNOTATION,
   ROLLBACK_AFTER_ANNOTATION,
   PRUNE_ANNOTATION,
 ];

@@ -11,7 +11,7 @@ import { type Faults, faultsOf } from "./faults.ts";
 /** What a package's files offer. */
 export interface PackageOffer {
   readonly source: Omit<Source, "overrides">;
-  readonly settings: Omit<Settings, "after" | "rollsBack" | "rollbackAfterMs">;
+  readonly settings: Omit<Settings, "after" | "installAfter" | "rollsBack" | "rollbackAfterMs">;
   /** It is equal on all nodes that have the same files. */
   readonly filesDigest: Digest;
 }
@@ -98,7 +98,14 @@ export class FilesBuilder {
   }
 
   #offersOf({ source, offered, packages }: Reading, faults: Faults, state: State): ReadonlyMap<string, Offer> {
-    const dependencies = new Map(source.rules.dependencies.map((each) => [each.manifest ?? each.addon, each]));
+    const dependencies = new Map(
+      source.rules.dependencies.flatMap((each) =>
+        each.isForInstall ? [] : [[each.manifest ?? each.addon, each] as const],
+      ),
+    );
+    const ofInstalls = new Map(
+      source.rules.dependencies.flatMap((each) => (each.isForInstall ? [[each.addon, each] as const] : [])),
+    );
     const objects = new Map<string, DesiredObject[]>([...faults.errors.keys()].map((name) => [name, []]));
     for (const object of [...offered.objects.values(), ...(offered.shadowed?.values() ?? [])]) {
       if (object.manifest.package !== undefined) continue;
@@ -108,10 +115,16 @@ export class FilesBuilder {
     this.#plain = new Map([...objects].map(([name, own]) => [name, this.#plainOf(name, own, dependencies)]));
 
     const offers = new Map<string, Offer>();
-    const settingsOf = (name: string): Pick<Settings, "after" | "rollsBack" | "rollbackAfterMs"> => {
+    const settingsOf = (name: string): Pick<Settings, "after" | "installAfter" | "rollsBack" | "rollbackAfterMs"> => {
       const rollbackAfterMs = source.rules.rollbackAfter.get(name);
       const rollsBack = (rollbackAfterMs ?? this.#ports.rollbackAfterMs) > 0;
-      return { after: afterOf(dependencies.get(name)) ?? [], rollsBack, rollbackAfterMs };
+      const installAfter = afterOf(ofInstalls.get(name));
+      return {
+        after: afterOf(dependencies.get(name)) ?? [],
+        ...(installAfter && { installAfter }),
+        rollsBack,
+        rollbackAfterMs,
+      };
     };
     for (const [name, plain] of this.#plain) {
       const [error, mentions = NOTHING] = [faults.errors.get(name), faults.mentions.get(name)];

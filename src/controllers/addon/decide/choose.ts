@@ -12,6 +12,7 @@ import type { Hook } from "./state.ts";
 import {
   type AddonName,
   activeOf,
+  awaitedBy,
   entryAt,
   type HookPhase,
   isInstalled,
@@ -144,7 +145,7 @@ function renaming(situation: Situation, subject: Named): Choice | undefined {
 function afterDependencies(situation: Situation, subject: Named): Choice | undefined {
   const { addon } = subject;
   if (addon.source === undefined || isActive(addon, wantedOf(situation, subject))) return undefined;
-  return awaitsDependency(situation, addon.settings.after) ? { reason: { kind: "dependency" } } : undefined;
+  return awaitsDependency(situation, awaitedBy(addon)) ? { reason: { kind: "dependency" } } : undefined;
 }
 
 /** What another tool has run becomes the first version, so that an upgrade can be rolled back to it. */

@@ -34,6 +34,7 @@ export {
   type Addon,
   type Attempt,
   activeOf,
+  awaitedBy,
   EMPTY_STATE,
   type Entry,
   entryAt,

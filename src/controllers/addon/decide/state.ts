@@ -136,6 +136,8 @@ export interface Settings {
   /** Automatic rollback is on. */
   readonly rollsBack: boolean;
   readonly after: readonly AddonName[];
+  /** The add-ons that only its installation waits for. */
+  readonly installAfter?: readonly AddonName[] | undefined;
   /** A package's folder. It identifies the package while its descriptor is unreadable. */
   readonly folder?: string | undefined;
   /** The descriptor has `keelson.dev/prune: confirm`. */
@@ -298,6 +300,12 @@ export function activeOf({ history }: Addon): Version {
 /** Whether a version declares objects at all. */
 export function isInstalled({ id }: Version): boolean {
   return id !== NO_VERSION.id && id !== UNMANAGED.id;
+}
+
+/** The add-ons that a change of the whole add-on waits for. */
+export function awaitedBy(addon: Addon): readonly AddonName[] {
+  const { after, installAfter } = addon.settings;
+  return installAfter === undefined || isInstalled(activeOf(addon)) ? after : [...after, ...installAfter];
 }
 
 /** The kept render with this id. */

@@ -4,7 +4,7 @@ import editDistance from "leven";
 import { millisecondsOf } from "../../../async/index.ts";
 import type { ManifestObject, ManifestSnapshot, Origin, Problem } from "../../../manifest/index.ts";
 import { addonOf, buildProblem, contentDigest } from "../../../manifest/index.ts";
-import { AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION } from "../../../object/index.ts";
+import { AFTER_ANNOTATION, INSTALL_AFTER_ANNOTATION, ROLLBACK_AFTER_ANNOTATION } from "../../../object/index.ts";
 import type { PackageContent } from "../../../source/index.ts";
 import { addonAt, matchingAddons, shortAddonName } from "../config-maps/addon.ts";
 import { treatmentOfObject } from "./labels.ts";
@@ -19,6 +19,8 @@ export interface Dependency {
   readonly after: readonly string[];
   /** Why the wait can never end; undefined if it can end. */
   readonly error: string | undefined;
+  /** It is from `keelson.dev/install-after`. */
+  readonly isForInstall?: true;
 }
 
 /** The dependencies and automatic rollback settings that one directory declares. */
@@ -34,7 +36,7 @@ export interface RuledPackage extends Pick<PackageContent, "folder" | "annotatio
   readonly name: string;
 }
 
-type Annotated = Pick<Dependency, "addon" | "manifest" | "origin"> & { readonly value: string };
+type Annotated = Pick<Dependency, "addon" | "manifest" | "origin" | "isForInstall"> & { readonly value: string };
 
 /** The result for a directory that uses neither `keelson.dev/after` nor `keelson.dev/rollback-after`. */
 export const NO_RULES: UpgradeRules = { dependencies: [], rollbackAfter: new Map(), problems: [] };
@@ -45,13 +47,19 @@ export function upgradeRules(
   packages: readonly RuledPackage[],
   { keepsRevisions = true }: { readonly keepsRevisions?: boolean } = {},
 ): UpgradeRules {
-  const afters = annotatedWith(AFTER_ANNOTATION, snapshot, packages);
+  const ofInstalls = annotatedWith(INSTALL_AFTER_ANNOTATION, { objects: [] }, packages);
+  const afters = [
+    ...annotatedWith(AFTER_ANNOTATION, snapshot, packages),
+    ...ofInstalls.map((each): Annotated => ({ ...each, isForInstall: true })),
+  ];
   const limits = annotatedWith(ROLLBACK_AFTER_ANNOTATION, snapshot, packages);
   if (afters.length + limits.length === 0) return NO_RULES;
   const names = addonsOfSnapshot(snapshot, packages);
   const dependencies = withCycleErrors(afters.map((each) => dependencyOf(each, names)));
-  const problems = dependencies.flatMap(({ origin, error }) =>
-    error === undefined ? [] : [problemAt(origin, `${AFTER_ANNOTATION}: ${error}`)],
+  const problems = dependencies.flatMap(({ origin, error, isForInstall }) =>
+    error === undefined
+      ? []
+      : [problemAt(origin, `${isForInstall ? INSTALL_AFTER_ANNOTATION : AFTER_ANNOTATION}: ${error}`)],
   );
   const rollbackAfter = new Map<string, number>();
   for (const { addon, origin, value } of limits) {
@@ -113,7 +121,7 @@ export function edgesOf(dependencies: readonly Dependency[]): ReadonlyMap<string
 /** The descriptors and objects that have this annotation, descriptors first. */
 function annotatedWith(
   key: string,
-  { objects }: ManifestSnapshot,
+  { objects }: Pick<ManifestSnapshot, "objects">,
   packages: readonly RuledPackage[],
 ): readonly Annotated[] {
   const found: Annotated[] = [];

@@ -5,7 +5,9 @@ import { whyStuck } from "../cycle/why.ts";
 import {
   type Addon,
   activeOf,
+  awaitedBy,
   isChanging,
+  isInstalled,
   isReady,
   type Member,
   named,
@@ -63,8 +65,7 @@ const UNDER_WAY: Readonly<Partial<Record<Reason["kind"], string>>> = {
 export class Dependencies {
   readonly #ports: DependenciesPorts;
   readonly #dependents: AddonIndex = new AddonIndex(
-    (addon) =>
-      addon.source !== undefined && addon.settings.after.length + gatedIn(activeOf(addon).manifests).length > 0,
+    (addon) => addon.source !== undefined && awaitedBy(addon).length + gatedIn(activeOf(addon).manifests).length > 0,
   );
   #since: ReadonlyMap<string, number> = new Map();
   #waits: readonly Wait[] = [];
@@ -142,7 +143,7 @@ export class Dependencies {
     return [...all.filter(({ object }) => object === undefined), ...all.filter(({ object }) => object !== undefined)];
   }
 
-  #waitersIn(addon: string, { settings }: Addon, written: readonly Dependency[]): readonly Waiter[] {
+  #waitersIn(addon: string, record: Addon, written: readonly Dependency[]): readonly Waiter[] {
     const { view } = this.#ports;
     const kind = view.choiceOf(addon)?.reason.kind;
     if (kind === "pinned" || kind === "rejected") return [];
@@ -152,7 +153,12 @@ export class Dependencies {
       return { id: key, addon, object: parseRefKey(key), after, origin, error };
     });
     if (kind !== "dependency") return objects;
-    const { after = settings.after, origin, error } = written.find(({ manifest }) => manifest === undefined) ?? {};
+    const isInstalling = !isInstalled(activeOf(record));
+    const own = written.filter(
+      ({ manifest, isForInstall }) => manifest === undefined && (isInstalling || !isForInstall),
+    );
+    const { origin, error } = own.find((each) => each.error !== undefined) ?? own[0] ?? {};
+    const after = own.length === 0 ? awaitedBy(record) : own.flatMap((each) => each.after);
     return [{ id: addon, addon, after, origin, error }, ...objects];
   }
 

@@ -30,7 +30,7 @@ export type ResolvedPackage = IdentifiedPackage | InvalidPackage;
 /** What a package's files contribute to `Files`. */
 export interface Offer {
   readonly source: Omit<Source, "overrides">;
-  readonly settings: Omit<Settings, "after" | "rollsBack" | "rollbackAfterMs">;
+  readonly settings: Omit<Settings, "after" | "installAfter" | "rollsBack" | "rollbackAfterMs">;
   /** It is equal on all nodes that have the same files, so it does not cover values from the cluster. */
   readonly filesDigest: Digest;
 }

@@ -5,6 +5,7 @@ import type { SetView } from "../cycle/view.ts";
 import { resumeCommand, userPinOf, whyStuck } from "../cycle/why.ts";
 import {
   activeOf,
+  awaitedBy,
   type Choice,
   isActive,
   isApplied,
@@ -70,7 +71,7 @@ const STAGES: { readonly [K in Reason["kind"]]: (subject: Subject) => AddonStage
   pinned,
   rejected: rolledBack,
   error: (subject) => failed(subject.failure ?? subject.addon.source?.error),
-  dependency: (subject) => underWay(subject, "waiting", `waiting for ${subject.addon.settings.after.join(", ")}`),
+  dependency: (subject) => underWay(subject, "waiting", `waiting for ${awaitedBy(subject.addon).join(", ")}`),
   conflict: (subject) => underWay(subject, "waiting", whyStuck(subject.view, subject.name)),
   lagging: (subject) => underWay(subject, "rendering", whyStuck(subject.view, subject.name)),
   rendering: (subject) => underWay(subject, "rendering", subject.progress),

@@ -103,7 +103,13 @@ export function addonSchema(
   const mode = v.picklist(["Reconcile", "EnsureExists", "Unmanaged"]);
   return v.looseObject({
     source: v.optional(source),
-    settings: v.looseObject({ mode, skipsHooks: v.boolean(), rollsBack: v.boolean(), after: TEXTS }),
+    settings: v.looseObject({
+      mode,
+      skipsHooks: v.boolean(),
+      rollsBack: v.boolean(),
+      after: TEXTS,
+      installAfter: v.optional(TEXTS),
+    }),
     lastEdit: COUNT,
     renders: v.array(render),
     history: v.array(entry),
