@@ -103,6 +103,7 @@ export async function renderChart(
   workspace: Workspace,
 ): Promise<RenderedChart> {
   const { client, previous } = context;
+  const isUpgrade = context.isUpgrade === true && found.descriptor.spec.renderAs !== "ArgoCD";
   const values = chartValues(found);
   const loaded = await loadChart(found, workspace);
   if (loaded.archive === undefined) rejectLeftovers(loaded.base, loaded.files);
@@ -117,7 +118,7 @@ export async function renderChart(
     const onLookup = (): void => {
       looksUp = true;
     };
-    await runTemplate(args, { ...context, crds, onLookup }, workspace);
+    await runTemplate(args, { ...context, isUpgrade, crds, onLookup }, workspace);
     return output.read();
   };
   const { readsCluster, usesRevision, mayGenerate } = text;

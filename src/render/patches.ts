@@ -49,7 +49,7 @@ export async function applyPatches(
   // to replace.
   const isBypassed = ({ kind }: ManifestObject): boolean =>
     kind === "CustomResourceDefinition" &&
-    patches.every(({ target }) => /^\w+$/.test(String(target.kind ?? "")) && target.kind !== kind);
+    patches.every(({ target }) => /^[\w|]+$/.test(String(target.kind ?? "")) && !String(target.kind).includes(kind));
   const patched = objects.filter(isBypassed);
   const matched = new Set<unknown>();
   for (const batch of batchesOf(objects.filter((object) => !isBypassed(object)))) {
@@ -73,7 +73,10 @@ export async function applyPatches(
   // that every `$patch: delete` patch matched.
   const mayHaveDeleted = ({ content }: TargetedPatch): boolean =>
     fieldOf(content, "$patch") === "delete" && patched.length < objects.length;
-  const unused = patches.filter((patch, at) => !matched.has(`patch${at}`) && !mayHaveDeleted(patch));
+  const unused = patches.filter(
+    (patch, at) =>
+      !matched.has(`patch${at}`) && spec.patches?.[patch.entry]?.optional !== true && !mayHaveDeleted(patch),
+  );
   return {
     objects: patched,
     warnings: [

@@ -40,6 +40,7 @@ import {
   renderChart,
   requireHelm4,
 } from "./helm.ts";
+import { withHookEvents } from "./hook-events.ts";
 import { unusedIntegers } from "./integers.ts";
 import { loadKustomizedCharts, renderKustomization } from "./kustomize.ts";
 import { type MaskingEvidence, withMaskedFields, withoutDifferingWords } from "./masking.ts";
@@ -261,14 +262,19 @@ async function finish(
   workspace: Workspace,
 ): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
-  const { objects: patched, warnings } = await applyPatches(built.objects, found, workspace);
+  const isOfHelm = spec.chart !== undefined || built.chart !== undefined;
+  const { objects: patched, warnings } = await applyPatches(
+    isOfHelm ? withHookEvents(built.objects, found.descriptor) : built.objects,
+    found,
+    workspace,
+  );
   const { objects: all, ...rest } = substitutes(found.descriptor)
     ? withVariables(patched, found, found.isTwin === true)
     : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";
   const ref: PackageRef = { name: metadata.name, namespace: metadata.namespace, mode };
-  if (spec.chart === undefined && built.chart === undefined) {
+  if (!isOfHelm) {
     // A manifest that no patch has touched still has its own warning.
     const unwarned = all.filter((object) => object.warnings.length === 0).flatMap(describeArgoHook);
     return {

@@ -46,6 +46,9 @@ export interface Descriptor {
     readonly patches?: readonly PackagePatch[];
     readonly images?: readonly JsonObject[];
     readonly hooks?: "Run" | "Skip";
+    readonly deleteHooks?: "Run" | "Skip";
+    /** Argo CD renders every sync as an installation, and runs the install and upgrade hooks in each. */
+    readonly renderAs?: "Helm" | "ArgoCD";
     readonly crds?: "Apply" | "Skip";
     readonly schemaValidation?: "Run" | "Skip";
     readonly mode: "Reconcile" | "EnsureExists" | "Unmanaged";
@@ -72,6 +75,8 @@ export interface PackagePatch {
   readonly path?: string;
   readonly target?: JsonObject;
   readonly options?: JsonObject;
+  /** It need not match an object. */
+  readonly optional?: boolean;
 }
 
 /** The name of a chart's Helm release: `.Release.Name`, and the release that a take-over looks for. */
@@ -222,6 +227,7 @@ const PATCH = v.pipe(
       ),
     ),
     options: v.exactOptional(mapping({ allowNameChange: SWITCH, allowKindChange: SWITCH })),
+    optional: SWITCH,
   }),
   v.check(({ patch, path }) => (patch === undefined) !== (path === undefined), "must have either patch or path"),
 );
@@ -269,6 +275,8 @@ const SPEC = v.pipe(
     patches: v.exactOptional(v.array(PATCH, "must be a list")),
     images: v.exactOptional(v.array(IMAGE, "must be a list")),
     hooks: v.exactOptional(v.picklist(["Run", "Skip"], "must be Run or Skip")),
+    deleteHooks: v.exactOptional(v.picklist(["Run", "Skip"], "must be Run or Skip")),
+    renderAs: v.exactOptional(v.picklist(["Helm", "ArgoCD"], "must be Helm or ArgoCD")),
     crds: v.exactOptional(v.picklist(["Apply", "Skip"], "must be Apply or Skip")),
     schemaValidation: v.exactOptional(v.picklist(["Run", "Skip"], "must be Run or Skip")),
     mode: v.optional(

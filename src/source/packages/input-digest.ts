@@ -106,6 +106,8 @@ function inputsOf(descriptor: Descriptor, tree: PackageFiles, isOmitted: IsOmitt
     ...(ownReleaseName(descriptor) && { releaseName: spec.releaseName }),
     ...(substitutes(descriptor) && { variables: variablesOf(descriptor, tree) }),
     ...(spec.schemaValidation === "Skip" && { skipsSchema: true }),
+    ...(spec.deleteHooks === "Skip" && { skipsDeleteHooks: true }),
+    ...(spec.renderAs === "ArgoCD" && { renderAs: spec.renderAs }),
     ...(spec.integers?.length && { integers: [...new Set(spec.integers)].sort() }),
   };
 }
