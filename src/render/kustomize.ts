@@ -12,6 +12,7 @@ import {
 } from "../source/index.ts";
 import { ChartText } from "./chart-text.ts";
 import { type ChartContext, type LoadedChart, type RenderedChart, requireHelm4 } from "./helm.ts";
+import { withoutKsops } from "./ksops.ts";
 import { capabilitiesOf, placeCharts, type StoredChart, storedCharts, withoutHelmCommand } from "./kustomize-charts.ts";
 import { rejectMergeConflict } from "./leftovers.ts";
 import { parseOutput } from "./output.ts";
@@ -43,6 +44,9 @@ export async function renderKustomization(
   }
   const place = placeInWorkspace(folder, tree);
   await workspace.copy(new Map([...tree].map(([path, content]) => [posix.join(place, path), content])));
+  for (const user of new Set(reads.references.flatMap((each) => (each.isOfPlugin ? each.file : []))))
+    for (const [path, content] of withoutKsops(user, tree))
+      await workspace.write(posix.join("package", place, path), content);
   const flags = reads.leavesFolder ? ["--load-restrictor", "LoadRestrictionsNone"] : [];
   const charts = storedCharts(reads.charts, tree);
   if (charts.length > 0) {

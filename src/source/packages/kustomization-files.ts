@@ -19,7 +19,17 @@ const PATH_FIELDS = [
   ...["helmCharts.valuesFile", "helmCharts.additionalValuesFiles"],
 ];
 /** The fields of a built-in plugin's configuration that name files. */
-const PLUGIN_PATH_FIELDS = ["path", "paths", "files", "envs", "env", "targetFilePath", "replacements.path"];
+const PLUGIN_PATH_FIELDS = [
+  "path",
+  "paths",
+  "files",
+  "envs",
+  "env",
+  "targetFilePath",
+  "replacements.path",
+  // Those of ksops.
+  ...["files", "binaryfiles", "envs"].map((field) => `secretFrom.${field}`),
+];
 
 /** How kustomize reads a file: parsed as YAML, or as raw text, which is how generators read their files. */
 export type Reading = "yaml" | "text";
