@@ -6,7 +6,7 @@
  * templates.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
- * `variables/` substitutes Flux's variables.
+ * `variables/` substitutes Flux's variables, and `folders/` lists a folder without a kustomization as Flux or Argo CD does.
  *
  * Invariants: a snapshot is immutable and has no ciphertext. It never contains the partial content of a file that is being
  * written. An error in a package fails that whole package, but no other package.
@@ -39,6 +39,9 @@ export { nodeFileSystem } from "./directory/file-system.ts";
 export { folderWith } from "./directory/folder-with.ts";
 export { isBlankFile, MAX_PACKAGE_BYTES, type PackageFiles } from "./directory/package-tree.ts";
 export { digestOfDirectory, digestOfVolume } from "./directory/read-digest.ts";
+export { globOf } from "./folders/glob.ts";
+export { FOLDERS_FIELD, type PlainFolder, resourcesIn } from "./folders/plain-folder.ts";
+export { type IgnoreRules, isIgnored } from "./folders/source-ignore.ts";
 export { isGitPath, parseGitReference } from "./git/reference.ts";
 export { workingTreeOf } from "./git/working-tree.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";

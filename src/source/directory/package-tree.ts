@@ -16,7 +16,13 @@ const MAX_ENTRIES = 20_000;
  * changes to several of them take effect together.
  */
 export interface ScannedTree {
-  readonly files: readonly { readonly path: string; readonly readPath: string; readonly stat: FileStat }[];
+  readonly files: readonly {
+    readonly path: string;
+    readonly readPath: string;
+    readonly stat: FileStat;
+    /** Replaces the content of the file. */
+    readonly bytes?: Uint8Array;
+  }[];
   /** The package's directories, keyed by real path. */
   readonly directories: ReadonlyMap<string, FileStat>;
   readonly errors: readonly { readonly path: string; readonly message: string }[];
@@ -159,7 +165,10 @@ export function loadTree(
 ): LoadedTree | undefined {
   const members = new Map<string, PackageFile>();
   for (const file of errors.length === 0 ? files : []) {
-    const content = fileSystem.read(file.readPath, MAX_PACKAGE_BYTES);
+    const content =
+      file.bytes === undefined
+        ? fileSystem.read(file.readPath, MAX_PACKAGE_BYTES)
+        : { bytes: file.bytes, identity: file.stat.identity };
     if (content.identity !== file.stat.identity) return undefined;
     members.set(file.path, packageFile(fileSystem, file, contentDigest(content.bytes)));
   }
@@ -184,11 +193,11 @@ export function loadTree(
 
 function packageFile(
   fileSystem: FileSystem,
-  { path, readPath, stat }: ScannedTree["files"][number],
+  { path, readPath, stat, bytes: replaced }: ScannedTree["files"][number],
   digest: string,
 ): PackageFile {
   const read = (): Uint8Array => {
-    const { bytes } = fileSystem.read(readPath, MAX_PACKAGE_BYTES);
+    const bytes = replaced ?? fileSystem.read(readPath, MAX_PACKAGE_BYTES).bytes;
     if (contentDigest(bytes) !== digest) throw new FileError("ESTALE", `${path} changed during the render`);
     return bytes;
   };

@@ -1,5 +1,6 @@
 import { basename, dirname, join } from "node:path";
 import type { IgnoredFile, SnapshotState } from "../../manifest/index.ts";
+import { withFolders } from "../folders/with-folders.ts";
 import { packageNeedsPrograms } from "../packages/needs-programs.ts";
 import { withSharedFiles } from "../packages/shared-files.ts";
 import { exclusionOf, IGNORE_FILE, isExcluded, readPatterns } from "./exclusion.ts";
@@ -56,6 +57,7 @@ class Scan {
   readonly #mounts: Set<string> = new Set();
   readonly #packages: string[] = [];
   #boundary: string;
+  #realRoot = "";
   #links: PendingLink[] = [];
   #environments: readonly string[] | undefined;
   #configMaps: readonly string[] | undefined;
@@ -93,6 +95,7 @@ class Scan {
       if (stat === undefined) return missing("ENOENT", "it does not exist");
       if (stat.kind !== "directory") return missing("ENOTDIR", `it is ${stat.what}, not a directory`);
       const real = this.#fileSystem.realPath(this.#root);
+      this.#realRoot = real;
       this.#boundary = this.#fileSystem.realPath(this.#boundary);
       const all = this.#fileSystem.list(real);
       this.#configMaps = configMapsAmong(all.map(({ name }) => name));
@@ -227,7 +230,11 @@ class Scan {
     const isRendered = packageNeedsPrograms(this.#fileSystem, `${real}/${DESCRIPTOR_FILE}`);
     if (isRendered === undefined || !(isRendered || this.#role === "overridden")) return entries;
     const [own, folders] = [scanTree(this.#fileSystem, real), { folder: real, boundary: this.#boundary }];
-    const tree = { ...(isRendered ? withSharedFiles(this.#fileSystem, own, folders) : own), isRendered };
+    const listing = { ...folders, fileSystem: this.#fileSystem, addons: this.#realRoot };
+    const tree = {
+      ...(isRendered ? withSharedFiles(this.#fileSystem, withFolders(own, listing), folders) : own),
+      isRendered,
+    };
     for (const [directory, { inode, changedMs }] of tree.directories)
       this.#targets.set(directory, { inode, changedMs, names: undefined });
     const key = `${path}/`;

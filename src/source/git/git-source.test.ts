@@ -174,6 +174,24 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
   }
   const packageIn = async (source: Source) => findPackages(await source.load(signal))[0];
 
+  it("lists a folder of keelsonFolders, as a checkout does", async () => {
+    const repository = withBase();
+    const kustomization = "keelsonFolders: [{path: ../../plain, root: ../.., readAs: Flux}]\n";
+    repository.commit({ "addons/site/kustomization.yaml": kustomization, "plain/a.yaml": configMap("a") });
+    const source = repository.source();
+    await source.load(signal);
+
+    const ignored = { ".sourceignore": "c.yaml\n", "plain/c.yaml": configMap("c") };
+    repository.commit({ "plain/deep/b.yaml": configMap("b"), ...ignored });
+
+    const found = await packageIn(source);
+    const paths = ["../../plain/a.yaml", "../../plain/deep/b.yaml", "kustomization.yaml"];
+    expect(found?.kind === "valid" && [...(found.tree?.keys() ?? [])].sort()).toEqual(paths);
+    expect((await source.load(signal)).contentDigest).toBe(
+      await digestOfDirectory(join(repository.work, "addons"), {}, signal),
+    );
+  });
+
   it("gives a kustomization the files of the commit that it names, as a checkout does", async () => {
     const repository = withBase();
     const source = repository.source();

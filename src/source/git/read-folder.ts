@@ -8,6 +8,7 @@ import { CommitTree, type Entry } from "./commit-tree.ts";
 import type { Workspace } from "./workspace.ts";
 
 const [LINK, SUBMODULE] = ["120000", "160000"];
+const MAY_BE_RESOURCE = /\.(?:ya?ml|json|jsonnet)$|(?:^|\/)Kustomization$/;
 const LFS_POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\r?\n/;
 /** Git LFS takes no larger file for a pointer. */
 const MAX_POINTER_BYTES = 1024;
@@ -42,12 +43,24 @@ export async function readFolder(
   const advice = "name the directory of all add-ons after the //";
   requireAddons(fileSystem, { onPackage: advice, onEmpty: advice }, root);
   // Only a scan shows which other files the kustomizations name, and each of these may name more.
+  const listed = [folder];
+  const added = new Set(entries.map(({ path }) => path));
   while (folder !== "") {
+    const needed: string[] = [];
+    const needs = (path: string): void => void needed.push(posix.relative(TREE_ROOT, path));
     const missing: string[] = [];
     tree.onMissing = (path) => missing.push(path);
-    scanDirectory(fileSystem, root, { boundary: TREE_ROOT });
+    scanDirectory({ ...fileSystem, needs }, root, { boundary: TREE_ROOT });
     tree.onMissing = undefined;
-    const named = await listing.take(missing.filter((path) => !path.startsWith(prefix)));
+    const found = [...(await listing.take(missing.filter((path) => !path.startsWith(prefix))))];
+    for (const path of needed) {
+      if (listed.some((each) => each === "" || `${path}/`.startsWith(`${each}/`))) continue;
+      listed.push(path);
+      found.push(
+        ...(await listing.below(path)).filter((each) => each.mode === SUBMODULE || MAY_BE_RESOURCE.test(each.path)),
+      );
+    }
+    const named = found.filter(({ path }) => !added.has(path) && added.add(path));
     if (named.length === 0) break;
     for (const [{ path }, member] of await copyBlobs(workspace, named, output)) tree.add(path, member);
   }

@@ -70,6 +70,33 @@ describe.skipIf(LACKS_PROGRAMS)("a kustomization with shared files", () => {
     expect(await rendered(root)).toEqual(built(join(root, "apps/site")));
   });
 
+  it.each([
+    ["{path: ../missing, readAs: Flux}", {}, "no folder of the source"],
+    ["{path: ../plain, readAs: Flux}", { "plain/README": "a" }, "has no manifests"],
+    ["{path: ../plain, readAs: ArgoCD}", { "plain/a.yaml": configMap("a"), "plain/b.yaml": "" }, "empty"],
+    ["{path: ../../.., readAs: Flux}", {}, "outside the source"],
+    ["{path: ../plain, readAs: Helm}", {}, "readAs"],
+  ])("takes the folder %s for an error, and not for a removal", async (entry, files, message) => {
+    expect(await rendered(folderOf({ ...files, ...site(`keelsonFolders: [${entry}]`) }))).toContain(message);
+  });
+
+  it("needs no plugin for a ksops generator", async () => {
+    const secretFrom = [{ metadata: { name: "s" }, envs: ["s.env"] }];
+    const generator = {
+      apiVersion: "viaduct.ai/v1",
+      kind: "ksops",
+      metadata: { name: "k" },
+      files: ["../a.yaml"],
+      secretFrom,
+    };
+    const files = { "site/ksops.yaml": JSON.stringify(generator), "site/s.env": "k=1\n", "a.yaml": configMap("a") };
+
+    expect(await rendered(folderOf({ ...files, ...site("generators: [ksops.yaml]") }))).toEqual([
+      ["a", { v: "1" }],
+      ["s", { k: btoa("1") }],
+    ]);
+  });
+
   it("renders from a bundle", async () => {
     const root = folderOf({ ...BASE, ...site("resources: [../base]") });
     const parts = packBundle(readDirectory(root).files, 1, 1_000_000);

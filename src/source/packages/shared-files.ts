@@ -10,7 +10,7 @@ import { isKustomizationPath, isSharedPath } from "./named-paths.ts";
 type TreeFile = ScannedTree["files"][number];
 
 /** Real paths: the package's folder, and the folder that its references may not leave. */
-interface Folders {
+export interface Folders {
   readonly folder: string;
   readonly boundary: string;
 }
@@ -25,7 +25,8 @@ const LEAVES = "is outside the source: copy it into the add-on directory";
  * if the selected kustomization needs it.
  */
 export function withSharedFiles(fileSystem: FileSystem, tree: ScannedTree, folders: Folders): ScannedTree {
-  const bytesOf = ({ readPath }: TreeFile): Uint8Array => {
+  const bytesOf = ({ readPath, bytes }: TreeFile): Uint8Array => {
+    if (bytes !== undefined) return bytes;
     try {
       return fileSystem.read(readPath, MAX_FILE_BYTES).bytes;
     } catch (error) {
@@ -73,7 +74,8 @@ function sharedFile(
   }
 }
 
-function refusalOf(place: string, boundary: string): string | undefined {
+/** Why a kustomization must not read a path; undefined if it may. */
+export function refusalOf(place: string, boundary: string): string | undefined {
   const inside = posix.relative(boundary, place);
   if (isSharedPath(inside)) return LEAVES;
   const closed = inside.split("/").find((name) => [".git", ENVIRONMENTS_FOLDER].includes(name.toLowerCase()));
