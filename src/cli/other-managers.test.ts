@@ -102,26 +102,6 @@ describe.skipIf(LACKS_PROGRAMS)("an object that has another manager", () => {
     expect(await apply()).toMatchObject({ code: 0 });
   });
 
-  it("loses only its marks once Flux is uninstalled, and later a field that the package drops", async () => {
-    const { tool, write, apply, client } = await beside("Kustomization");
-    await tool.apply("a", { v: "x", old: "x", theirs: "x" });
-    await client.raw(
-      "DELETE",
-      "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/kustomizations.kustomize.toolkit.fluxcd.io",
-    );
-    write(map("a", "v: x, old: x"));
-
-    expect(await apply()).toMatchObject({ code: 0 });
-    write(map("a"));
-    await apply();
-
-    const { data, metadata } = await tool.read("a");
-    expect([data, JSON.stringify(metadata.labels)]).toEqual([
-      { v: "x", theirs: "x" },
-      expect.not.stringMatching(MARKS),
-    ]);
-  });
-
   it.each(Object.keys(TOOLS))("loses a field that the package drops after one more apply of a %s", async (name) => {
     const { tool, said, write, apply } = await beside(name);
     write(map("a", "v: x, old: x"));
@@ -222,6 +202,21 @@ describe.skipIf(LACKS_PROGRAMS)("an object that has another manager", () => {
     });
 
     expect((await said("plan DIR")).text).toContain("Helm has a release default/site again");
+  });
+
+  it("waits for a manager whose kind is not served, and --ignore-manager accepts no difference", async () => {
+    const { client, tool, said, write, apply } = await beside("Application by annotation");
+    await tool.apply("a", { v: "x" });
+    await client.raw("DELETE", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/applications.argoproj.io");
+    write(map("a", "v: other"));
+
+    expect((await apply()).text).toMatch(/--ignore-manager.*not in this cluster/);
+    await said("adopt helm/site DIR --ignore-manager");
+    await apply();
+    expect((await tool.read("a")).data).toEqual({ v: "x" });
+    write(map("a"));
+    expect(await apply()).toMatchObject({ code: 0 });
+    expect(JSON.stringify(await tool.read("a"))).not.toMatch(MARKS);
   });
 
   it("is readable with what rbac prints: offline all kinds, and online those that are served", async () => {

@@ -17,7 +17,7 @@ export { LOG_LEVELS, type LogFields, type LogFormat, type LogLevel } from "./lin
 export { createLogger, type Logger, type LoggerOptions } from "./logger.ts";
 export { makeFolder } from "./make-folder.ts";
 export { type RotatingFileOptions, rotatingFileSink } from "./rotating-file.ts";
-export { shellQuote } from "./shell-quote.ts";
+export { shellLine, shellQuote } from "./shell-quote.ts";
 export { silentLogger } from "./silent-logger.ts";
 export type { LineSink } from "./sink.ts";
 export { NOT_LEADER_MESSAGE, startMessage } from "./text-format.ts";

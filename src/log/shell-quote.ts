@@ -2,3 +2,8 @@
 export function shellQuote(text: string): string {
   return /^[\w./:@-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
+
+/** The arguments of a command as a line for a shell. An equals sign is special only in the first word. */
+export function shellLine(args: readonly string[]): string {
+  return args.map((each) => (/^[\w./:@,-]+(?:=[\w./:@,=-]*)?$/.test(each) ? each : shellQuote(each))).join(" ");
+}

@@ -75,6 +75,31 @@ describeWithControlPlane("an object that has another manager", (plane) => {
     expect(addons?.[0]?.warnings).toEqual([expect.stringContaining("default/site manages ConfigMap d too")]);
   });
 
+  it("stays the same Job, although Flux owns the empty metadata of its template", async () => {
+    const tool = await install("Kustomization");
+    await tool.stop();
+    const spec = { restartPolicy: "Never", containers: [{ name: "c", image: "example.test/a:1" }] };
+    const job = (labels: object, template: object): string =>
+      JSON.stringify({
+        apiVersion: "batch/v1",
+        kind: "Job",
+        metadata: { name: "migrate", labels },
+        spec: { template },
+      });
+    const labels = { "kustomize.toolkit.fluxcd.io/name": "site", "kustomize.toolkit.fluxcd.io/namespace": "default" };
+    const input = job(labels, { metadata: {}, spec });
+    await plane().kubectl("apply", "--server-side", "--field-manager=kustomize-controller", "-f", "-", { input });
+    const read = async (path: string): Promise<string> =>
+      (await plane().kubectl("get", "job/migrate", "-o", `jsonpath={${path}}`)).stdout;
+    const uid = await read(".metadata.uid");
+
+    const { code, text } = await commandsOn("job", folderOf(filesOf("job", job({}, { spec })))).apply();
+
+    expect(code, text).toBe(0);
+    expect(await read(".metadata.labels")).toContain("keelson.dev/package");
+    expect(await read(".metadata.uid")).toBe(uid);
+  });
+
   it("keeps a package waiting if its manager cannot be read", async () => {
     const tool = await install("Kustomization");
     await tool.stop();

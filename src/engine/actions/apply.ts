@@ -24,7 +24,7 @@ import { bodyOf, desiredTree, ignoresFields, initialTree, treeOnto } from "../de
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { yieldsFields } from "../yielded-fields.ts";
 import { isAdoption } from "./adoption.ts";
-import { handOverOf, wasCompared } from "./hand-over.ts";
+import { handOverOf } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { heldRecreationOf } from "./held-change.ts";
 import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
@@ -337,11 +337,7 @@ function replacedMeanwhile({ ref }: DesiredObject, cause?: KeelsonError): Keelso
 async function handOver(attempt: Attempt): Promise<boolean> {
   const { cluster, desired, tree } = attempt;
   if (desired.manifest.package === undefined) return false;
-  const options = {
-    manager: cluster.identity.manager,
-    declared: tree,
-    takesFields: await wasCompared(cluster, attempt.signal),
-  };
+  const options = { manager: cluster.identity.manager, declared: tree };
   return migrateOwners(attempt, (live) => handOverOf(live, options));
 }
 

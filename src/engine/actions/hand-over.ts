@@ -1,6 +1,7 @@
 // Takes an object of a package from Flux or Argo CD, at its first apply. The package has waited until they stopped.
 
 import {
+  type FieldSet,
   guardedPatch,
   isControllerOf,
   type JsonPatchOperation,
@@ -9,9 +10,9 @@ import {
   type ManagersMigration,
   managerMarksOf,
   markRemovals,
+  subtree,
   takeOver,
 } from "../../object/index.ts";
-import type { Cluster } from "../cluster.ts";
 
 /** A temporary name for their field managers. It is never written to the cluster. */
 const FORMER = "keelson-former-controller";
@@ -21,32 +22,19 @@ const KUSTOMIZATION_LABELS = `/metadata/labels/${MARKING_KINDS.Kustomization.gro
 interface HandOver {
   readonly manager: string;
   readonly declared: KubeObject;
-  /** See {@link wasCompared}. If false, a field that the manifest lacks stays theirs, so that it is not dropped unseen. */
-  readonly takesFields: boolean;
-}
-
-/** Whether a package has compared its new objects with the cluster. It does so only if a kind of manager is served. */
-export async function wasCompared({ client }: Pick<Cluster, "client">, signal: AbortSignal): Promise<boolean> {
-  const served = await Promise.all(
-    Object.values(MARKING_KINDS).map((kind) => client.discovery.preferred(kind, signal)),
-  );
-  return served.some(Boolean);
 }
 
 /**
  * Merges their managedFields entries into ours, and removes their marks, unless the manifest (`declared`) has them. Without
  * its labels, Flux can no longer prune the object, and if it is resumed, it applies and so owns every field again.
  */
-export function handOverOf(
-  live: KubeObject,
-  { manager, declared, takesFields }: HandOver,
-): ManagersMigration | undefined {
+export function handOverOf(live: KubeObject, { manager, declared }: HandOver): ManagersMigration | undefined {
   const marks = managerMarksOf(live) ?? [];
   if (marks.length === 0) return undefined;
   const entries = live.metadata.managedFields ?? [];
   const renamed = entries.map((entry) =>
-    takesFields && !entry.subresource && marks.some(({ kind }) => isControllerOf(kind, entry.manager))
-      ? { ...entry, manager: FORMER }
+    !entry.subresource && marks.some(({ kind }) => isControllerOf(kind, entry.manager))
+      ? { ...entry, manager: FORMER, fieldsV1: withoutEmptyMetadata(entry.fieldsV1 ?? {}) }
       : entry,
   );
   const merged = takeOver(
@@ -70,4 +58,21 @@ export function handOverOf(
  */
 export function returnToFlux(live: KubeObject): readonly JsonPatchOperation[] {
   return markRemovals(live).filter(({ path }) => path.startsWith(KUSTOMIZATION_LABELS));
+}
+
+/**
+ * Flux sends built-in kinds through their Go types, and so owns the empty `metadata` of a Pod template. An apply without that
+ * field would also drop what the API server has put there, such as the labels of a Job, which cannot change.
+ */
+function withoutEmptyMetadata(fields: FieldSet): FieldSet {
+  return Object.fromEntries(
+    Object.keys(fields).flatMap((step) => {
+      const below = subtree(fields, step) ?? {};
+      const steps = Object.keys(below);
+      if (step === "f:metadata" && steps.every((each) => [".", "f:creationTimestamp"].includes(each))) return [];
+      const rest = withoutEmptyMetadata(below);
+      // A parent without children would count as owned as a whole.
+      return steps.length > 0 && Object.keys(rest).length === 0 ? [] : [[step, rest]];
+    }),
+  );
 }

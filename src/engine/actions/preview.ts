@@ -16,7 +16,7 @@ import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, initialTree, treeOnto } from "../desired-tree.ts";
 import { identityFor } from "../set.ts";
-import { handOverOf, wasCompared } from "./hand-over.ts";
+import { handOverOf } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
@@ -57,9 +57,7 @@ export async function previewWrite(
   const declared = desiredTree(desired, identity);
   const isFirst =
     desired.manifest.package !== undefined && live.metadata.annotations?.[APPLIED_ANNOTATION] === undefined;
-  const handOver = isFirst
-    ? handOverOf(live, { manager, declared, takesFields: await wasCompared(cluster, signal) })
-    : undefined;
+  const handOver = isFirst ? handOverOf(live, { manager, declared }) : undefined;
   const handed = migrated(live, handOver);
   const taken = migrated(handed, takeoverOf(handed, identity));
   const prepared = migrated(taken, soleOwnershipOf(taken, identity, "change"));

@@ -12,6 +12,7 @@ export {
   type OtherManager,
   releaseOfHelmRelease,
   SUSPEND_FLAGS,
+  stepsToStop,
   UNMANAGE_FLAGS,
 } from "./other-managers.ts";
 export type { PackagePlan } from "./package-plan.ts";

@@ -1,9 +1,11 @@
 // The one rule for an object that has another manager: a Kustomization or HelmRelease that is not suspended manages it, or
-// an Application exists that tracks it. Take-overs, `plan`, `status`, `import` and `rbac` all use it.
+// an Application exists that tracks it. If the cluster does not serve that kind, the manager may be in another cluster.
+// Take-overs, `plan`, `status`, `import` and `rbac` all use it.
 
 import { createHash } from "node:crypto";
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { ApiResource, KubeReader } from "../../../kube/index.ts";
+import { shellLine } from "../../../log/index.ts";
 import {
   fieldOf,
   type GroupKind,
@@ -31,11 +33,20 @@ export const MANAGER_KINDS: Readonly<
  * The flags of `kubectl patch` that suspend a Kustomization or HelmRelease, and keep its parent from undoing that. Flux
  * removes the fields that kubectl's own field manager has set, but keeps those of this one.
  */
-export const SUSPEND_FLAGS: string = `--field-manager=flux-client-side-apply --type=merge -p '{"metadata":{"annotations":{"kustomize.toolkit.fluxcd.io/reconcile":"disabled"}},"spec":{"suspend":true}}'`;
+export const SUSPEND_FLAGS: readonly string[] = [
+  "--field-manager=flux-client-side-apply",
+  "--type=merge",
+  "-p",
+  '{"metadata":{"annotations":{"kustomize.toolkit.fluxcd.io/reconcile":"disabled"}},"spec":{"suspend":true}}',
+];
 
 /** The flags of `kubectl annotate` that make k3s leave a HelmChart alone, and keep Flux from undoing that or pruning it. */
-export const UNMANAGE_FLAGS: string =
-  "--overwrite --field-manager=flux-client-side-apply helmcharts.helm.cattle.io/unmanaged=true kustomize.toolkit.fluxcd.io/reconcile=disabled";
+export const UNMANAGE_FLAGS: readonly string[] = [
+  "--overwrite",
+  "--field-manager=flux-client-side-apply",
+  "helmcharts.helm.cattle.io/unmanaged=true",
+  "kustomize.toolkit.fluxcd.io/reconcile=disabled",
+];
 
 const MAX_RELEASE_NAME = 53;
 /** Argo CD cuts a longer name off in its label. */
@@ -53,6 +64,8 @@ export interface OtherManager extends ManagerMark {
   readonly objects: readonly ObjectRef[];
   /** Keelson may not read it, so it may have stopped. */
   readonly isForbidden: boolean;
+  /** The cluster does not serve its kind, so it is gone, or runs in another cluster. */
+  readonly isRemote?: true;
 }
 
 /** Reads the cluster. */
@@ -72,6 +85,10 @@ export async function otherManagersOf(marked: readonly Marked[], reading: Readin
     }
   const managers: OtherManager[] = [];
   for (const { mark, refs } of groups.values()) {
+    if ((await reading.client.discovery.preferred(MANAGER_KINDS[mark.kind], reading.signal)) === undefined) {
+      managers.push({ ...mark, objects: refs, isForbidden: false, isRemote: true });
+      continue;
+    }
     try {
       const found = await readManager(mark, reading);
       const objects = found === undefined ? [] : refs.filter((ref) => manages(found, ref));
@@ -83,11 +100,6 @@ export async function otherManagersOf(marked: readonly Marked[], reading: Readin
     }
   }
   return managers;
-}
-
-/** Whether the cluster serves one of these kinds. Reads only the cached discovery. */
-export async function servesAny(kinds: readonly GroupKind[], { client, signal }: Reading): Promise<boolean> {
-  return (await Promise.all(kinds.map((kind) => client.discovery.preferred(kind, signal)))).some(Boolean);
 }
 
 /** The objects of a kind in all namespaces; none if the kind is not served. */
@@ -128,16 +140,21 @@ export function releaseOfHelmRelease({ spec, metadata }: KubeObject): {
 export function describeManager(manager: OtherManager): string {
   const { objects, isForbidden } = manager;
   const shown = objects.map(({ kind, name }) => `${kind} ${name}`);
-  const verb = isForbidden ? "may manage" : "manages";
-  return `${nameOfManager(manager)} ${verb} ${listSome(shown, SHOWN_OBJECTS)}`;
+  const verb = isForbidden || manager.isRemote ? "may manage" : "manages";
+  const place = manager.isRemote ? ", which is not in this cluster," : "";
+  return `${nameOfManager(manager)}${place} ${verb} ${listSome(shown, SHOWN_OBJECTS)}`;
 }
 
 /** The steps that stop a manager without a loss. */
-export function stepsToStop({ kind, namespace, name, isForbidden }: OtherManager): string {
+export function stepsToStop({ kind, namespace, name, isForbidden, isRemote }: OtherManager): string {
+  if (isRemote) {
+    const stop = kind === "Application" ? "delete it there without its objects" : "suspend it there";
+    return `this cluster has no ${kind}s, so check whether another cluster has it, and ${stop}`;
+  }
   const { resource, group, verbs } = MANAGER_KINDS[kind];
   if (isForbidden) return `allow Keelson to ${verbs[0]} ${resource}.${group}, as keelson rbac prints it`;
   if (kind !== "Application")
-    return `suspend it before you delete it or remove anything from its source: kubectl patch ${kind.toLowerCase()} ${name} -n ${namespace} ${SUSPEND_FLAGS}`;
+    return `suspend it before you delete it or remove anything from its source: kubectl patch ${kind.toLowerCase()} ${name} -n ${namespace} ${shellLine(SUSPEND_FLAGS)}`;
   return [
     "add Prune=false,Delete=false to the annotation argocd.argoproj.io/sync-options of every object in its status.resources",
     // Otherwise the set removes the annotation, and the Application's deletion runs its delete hooks.

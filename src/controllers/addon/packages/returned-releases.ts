@@ -3,6 +3,7 @@
 
 import { isKeelsonError } from "../../../errors/index.ts";
 import { SECRETS } from "../../../history/index.ts";
+import { shellLine } from "../../../log/index.ts";
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import { findReleases } from "./helm-release.ts";
 import {
@@ -102,7 +103,7 @@ function describeHelmRelease({ metadata: { namespace = "", name = "" } }: KubeOb
 }
 
 function describeHelmChart({ metadata: { namespace, name } }: KubeObject): string {
-  return `the HelmChart ${namespace}/${name} is active for it, and deleting that now would uninstall the package: keep it, and run kubectl annotate helmchart.helm.cattle.io ${name} -n ${namespace} ${UNMANAGE_FLAGS}`;
+  return `the HelmChart ${namespace}/${name} is active for it, and deleting that now would uninstall the package: keep it, and run kubectl annotate helmchart.helm.cattle.io ${name} -n ${namespace} ${shellLine(UNMANAGE_FLAGS)}`;
 }
 
 function noneIfForbidden(error: unknown): readonly never[] {

@@ -22,6 +22,7 @@ import {
 } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { APPLYSET_PART_OF_LABEL, addonIdentity, namesOf } from "../config-maps/identity.ts";
+import { isSkippedHook } from "../desired/labels.ts";
 import {
   asFormer,
   FORMER_MANAGER,
@@ -133,6 +134,7 @@ async function dryRunOf(
   // all others.
   if (kind === "CustomResourceDefinition") return changing([]);
   if (manifest === undefined) return changing(live === undefined ? [] : ["an override disables it"]);
+  if (isSkippedHook(manifest)) return { ...located, changes: [], fields: undefined };
   if (resource === undefined) return changing([`${apiVersion} is not served`]);
   if (live === undefined) return changing(["would be created"]);
   const unchanged = { ...located, changes: [], fields: undefined };

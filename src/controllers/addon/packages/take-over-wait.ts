@@ -6,13 +6,12 @@ import type { ManifestObject } from "../../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,
   type KubeObject,
-  MARKING_KINDS,
   MODE_LABEL,
   managerMarksOf,
   PACKAGE_LABEL,
   refOf,
 } from "../../../object/index.ts";
-import { describeManager, type Marked, otherManagersOf, servesAny, stepsToStop } from "./other-managers.ts";
+import { describeManager, type Marked, otherManagersOf, stepsToStop } from "./other-managers.ts";
 import type { TakeOverContext } from "./take-over-candidate.ts";
 import { dryRun, listed } from "./take-over-dry-run.ts";
 import { type Located, locate, mapInParallel } from "./take-over-managers.ts";
@@ -39,14 +38,18 @@ export async function requireNoOtherManager(
   const all = managers.map(
     (each) => `${describeManager(each)}, and could delete or overwrite that: ${stepsToStop(each)}`,
   );
+  const skip = `keelson adopt helm/${name} --ignore-manager`;
+  const advice = managers.every(({ isRemote }) => isRemote)
+    ? `Once that has stopped or is gone, run ${skip}`
+    : `Skipping the wait, as ${skip} does, lets that manager delete its objects`;
   throw new KeelsonError(
     "Refused",
-    `package ${name} waits for another manager, and nothing was written. Skipping the wait, as keelson adopt helm/${name} --ignore-manager does, lets that manager delete its objects. ${all.join(" ; ")}`,
+    `package ${name} waits for another manager, and nothing was written. ${advice}. ${all.join(" ; ")}`,
   );
 }
 
 /**
- * Checks objects that a package does not manage yet. Reads them only if the cluster serves a kind that could manage them.
+ * Checks objects that a package does not manage yet.
  *
  * @throws KeelsonError `Refused` if one has another manager, or had one and the first apply would change something
  */
@@ -55,7 +58,7 @@ export async function checkNewObjects(
   objects: readonly ManifestObject[],
   context: Context,
 ): Promise<void> {
-  if (objects.length === 0 || !(await servesAny(Object.values(MARKING_KINDS), context))) return;
+  if (objects.length === 0) return;
   const located = await mapInParallel(context.overridden(objects), (object) => locate(object, context));
   await requireNoOtherManager(name, located, context);
   if (context.accepted !== undefined || markedAmong(located).length === 0) return;
