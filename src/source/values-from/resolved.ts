@@ -3,7 +3,12 @@ import type { ValidPackage } from "../packages/find-packages.ts";
 
 /** The result of reading a ConfigMap or Secret. */
 export type ValuesObject =
-  | { readonly kind: "found"; readonly data: ReadonlyMap<string, string> }
+  | {
+      readonly kind: "found";
+      readonly data: ReadonlyMap<string, string>;
+      /** Set if it is a copy of the object `NAMESPACE/NAME`. */
+      readonly copy?: { readonly of: string; readonly resourceVersion: string | undefined };
+    }
   | { readonly kind: "missing" }
   | { readonly kind: "unreadable"; readonly message: string };
 

@@ -3,6 +3,7 @@ import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, Reflector } from "../../../kube/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import {
+  COPY_ANNOTATION,
   equalJson,
   isJsonObject,
   type KubeObject,
@@ -17,6 +18,7 @@ import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { requestsOf } from "../cycle/requests.ts";
 import { isObjectPaused } from "../decide/index.ts";
 import { identified } from "./inputs.ts";
+import type { ReadCopy } from "./outdated-copies.ts";
 import type { PackagesPorts } from "./ports.ts";
 
 type ClusterValuesPorts = Pick<PackagesPorts, "view" | "client" | "clock" | "isSinglePass" | "onChange" | "signal">;
@@ -73,6 +75,18 @@ export class ClusterValues {
       .flatMap((each) => (this.#followed.has(keyOf(each)) ? [] : [this.#start(each)]));
     if (reads.length > 0)
       await waitFor(Promise.all(reads), withTimeout(signal, READ_WITHIN_MS)).catch(() => throwIfAborted(signal));
+  }
+
+  /** The copies that a package reads, and that no add-on declares. */
+  copiesOf(found: FoundPackage): readonly ReadCopy[] {
+    if (found.kind !== "valid") return [];
+    return referencesOf(found).flatMap((reference) => {
+      const { kind, name, valuesKey = "values.yaml" } = reference;
+      const object = this.#followed.get(keyOf(reference))?.object;
+      if (object?.kind !== "found" || object.copy === undefined || this.#declared(reference) !== undefined) return [];
+      const key = found.descriptor.spec.valuesFrom === undefined ? undefined : valuesKey;
+      return { addon: found.name, kind, name, key, ...object.copy };
+    });
   }
 
   /** Stops watching the objects that these packages do not refer to. */
@@ -171,7 +185,9 @@ function resourceOf({ kind }: ValuesReference): ApiResource {
 }
 
 function valuesIn(object: KubeObject, reference: ValuesReference): ValuesObject {
-  return { kind: "found", data: dataOf(object, reference) };
+  const { annotations, resourceVersion } = object.metadata;
+  const of = annotations?.[COPY_ANNOTATION];
+  return { kind: "found", data: dataOf(object, reference), ...(of && { copy: { of, resourceVersion } }) };
 }
 
 /** The decoded `data` of an object. A Secret's `stringData` was already moved to `data` when its manifest was loaded. */

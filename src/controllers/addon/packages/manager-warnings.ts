@@ -12,6 +12,7 @@ import {
   type Reading,
   stepsToStop,
 } from "./other-managers.ts";
+import { outdatedCopies, type ReadCopy } from "./outdated-copies.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { type AddonWarning, type RunningChart, returnedReleases } from "./returned-releases.ts";
 import { managerOf } from "./step.ts";
@@ -27,6 +28,7 @@ interface Suspects {
   /** By add-on. */
   readonly marked: ReadonlyMap<string, readonly Marked[]>;
   readonly charts: readonly RunningChart[];
+  readonly copies: readonly ReadCopy[];
   /** The charts that have an object with marks, or one that Helm or a similar tool has written. They are checked at once. */
   readonly touched: readonly string[];
   /** The keys of the marked objects that belong to a package and are in sync. */
@@ -38,9 +40,10 @@ interface Findings {
   readonly managers: readonly OtherManager[];
 }
 
-/** The warnings of `plan` and `status`. Sends no request unless an object has marks, or a chart runs. */
+/** The warnings of `plan` and `status`. Sends no request unless an object has marks, a chart runs, or a package reads a copy. */
 export class ManagerWarnings {
   readonly #ports: PackagesPorts;
+  readonly #copies: () => readonly ReadCopy[];
   /** The objects whose late marks were removed. A manager in another cluster would restore them forever, so once is all. */
   readonly #cleaned: Set<string> = new Set();
   #current: readonly AddonWarning[] = [];
@@ -49,7 +52,8 @@ export class ManagerWarnings {
   #isRunning = false;
   #isReading = false;
 
-  constructor(ports: PackagesPorts) {
+  constructor(ports: PackagesPorts, copies: () => readonly ReadCopy[]) {
+    this.#copies = copies;
     this.#ports = ports;
   }
 
@@ -78,11 +82,17 @@ export class ManagerWarnings {
   follow(term: Term): void {
     if (this.#isRunning) return;
     const suspects = this.#suspects();
-    const id = JSON.stringify([[...suspects.marked], suspects.charts, suspects.touched, suspects.inSync]);
+    const id = JSON.stringify([
+      [...suspects.marked],
+      suspects.charts,
+      suspects.touched,
+      suspects.inSync,
+      suspects.copies,
+    ]);
     if (id === this.#checked && this.#ports.clock.monotonic() < this.#dueAt) return;
     this.#checked = id;
     this.#isRunning = true;
-    this.#isReading = suspects.marked.size + suspects.charts.length > 0;
+    this.#isReading = suspects.marked.size + suspects.charts.length + suspects.copies.length > 0;
     void this.#check(suspects, term)
       // The engine reports an API server that does not respond. The last warnings stay until the next check.
       .catch(() => this.#checkAgainIn(RECHECK_MS))
@@ -100,7 +110,7 @@ export class ManagerWarnings {
     this.#isReading ||= !equalJson(warnings, this.#current);
     this.#current = warnings;
     const quietMs = suspects.charts.length > 0 ? QUIET_RECHECK_MS : Number.POSITIVE_INFINITY;
-    this.#checkAgainIn(suspects.marked.size + warnings.length > 0 ? RECHECK_MS : quietMs);
+    this.#checkAgainIn(suspects.marked.size + suspects.copies.length + warnings.length > 0 ? RECHECK_MS : quietMs);
     // `apply` writes only what its plan has shown.
     if (this.#ports.isSinglePass) return;
     for (const row of this.#rowsOfStopped(suspects, managers)) {
@@ -150,11 +160,17 @@ export class ManagerWarnings {
         ? [{ addon: name, name: details.releaseName ?? name, namespace: details.namespace }]
         : [];
     });
-    return { marked, charts, inSync, touched: charts.flatMap(({ addon }) => (written.has(addon) ? addon : [])) };
+    return {
+      marked,
+      charts,
+      inSync,
+      copies: this.#copies(),
+      touched: charts.flatMap(({ addon }) => (written.has(addon) ? addon : [])),
+    };
   }
 }
 
-async function find({ marked, charts }: Suspects, reading: Reading): Promise<Findings> {
+async function find({ marked, charts, copies }: Suspects, reading: Reading): Promise<Findings> {
   const managers = await otherManagersOf([...marked.values()].flat(), reading);
   const ofObjects = [...marked].flatMap(([addon, own]) => {
     const keys = new Set(own.map(({ ref }) => refKey(ref)));
@@ -164,5 +180,8 @@ async function find({ marked, charts }: Suspects, reading: Reading): Promise<Fin
       return objects.length === 0 ? [] : [[addon, message]];
     });
   });
-  return { managers, warnings: [...(await returnedReleases(charts, reading)), ...ofObjects] };
+  return {
+    managers,
+    warnings: [...(await returnedReleases(charts, reading)), ...ofObjects, ...(await outdatedCopies(copies, reading))],
+  };
 }

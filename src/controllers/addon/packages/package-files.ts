@@ -19,6 +19,7 @@ import { type Addon, renderOf, type Settings, type Source } from "../decide/inde
 import { ChangingPackages } from "./changing-packages.ts";
 import { ClusterValues } from "./cluster-values.ts";
 import { type IdentifiedPackage, withStoredInput } from "./inputs.ts";
+import type { ReadCopy } from "./outdated-copies.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { activeRender, cachedRender, lastRender } from "./stored-render.ts";
 
@@ -155,6 +156,11 @@ export class PackageFiles {
     }
     const source = { digest, input: found.input, mentions: mentionsOf(found), protects: this.#protectedBy(found) };
     return { filesDigest, settings, source };
+  }
+
+  /** The copies of other ConfigMaps and Secrets that the packages read. */
+  get copies(): readonly ReadCopy[] {
+    return this.written.flatMap((each) => this.#values.copiesOf(each));
   }
 
   /**

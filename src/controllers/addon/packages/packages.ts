@@ -74,7 +74,7 @@ export class Packages {
     this.#files = new PackageFiles(ports);
     this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
     this.#renders = new RenderSteps(ports, this.#files, this.#capabilities);
-    this.managers = new ManagerWarnings(ports);
+    this.managers = new ManagerWarnings(ports, () => this.#files.copies);
     this.#webhooks = new NewWebhooks(ports, this.#steps);
   }
 
