@@ -53,7 +53,7 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's directory", () => {
 
     expect(app).toMatchObject(TAKES_OVER);
     expect(app?.warnings?.join()).toContain("ConfigMap farewell (PreDelete), ConfigMap unused (Skip)");
-    expect(site.written().includes("../../app/deep/b.json")).toBe(!isOutside);
+    expect(site.written().includes("path: ../../app\n")).toBe(!isOutside);
     expect(await site.run("lint DIR")).toMatchObject({ code: 0 });
   });
 

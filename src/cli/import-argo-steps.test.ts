@@ -51,7 +51,7 @@ describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
 
     const steps = await site.steps();
 
-    expect(site.written("second/keelson.yaml")).toContain("keelson.dev/after: first\n");
+    expect(site.written("second/keelson.yaml")).toContain("keelson.dev/install-after: first\n");
     expect(documentsOf((await site.run("render DIR/root")).out)).toMatchObject([{ kind: "Rollout" }]);
     expect(steps.join("\n")).toContain('{"annotations":["own","argocd.argoproj.io/skip-reconcile"]}');
     expect(
@@ -135,14 +135,14 @@ describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
     const steps = (await site.steps()).filter((line) => line.includes(OPTIONS));
 
     expect(steps).toEqual([
-      `kubectl annotate --overwrite configmap/a configmap/b configmap/old -n default '${OPTIONS}=Prune=false,Delete=false'`,
-      `kubectl annotate --overwrite configmap/own -n default '${OPTIONS}=${guard}'`,
+      `kubectl annotate --overwrite configmap/a configmap/b configmap/old -n default ${OPTIONS}=Prune=false,Delete=false`,
+      `kubectl annotate --overwrite configmap/own -n default ${OPTIONS}=${guard}`,
       `kubectl annotate configmap -n default -l 'keelson.dev/package in (app)' --field-selector 'metadata.name!=own' ${OPTIONS}-`,
       `kubectl annotate --overwrite configmap/old -n default argocd.argoproj.io/tracking-id- ${OPTIONS}-`,
     ]);
   });
 
-  it("carries the sync policy over, and reports ignoreDifferences", async () => {
+  it("carries the sync policy over", async () => {
     const kept = configMap("kept", {}, { annotations: { "keelson.dev/prune": "disabled" } });
     const site = await argoSite({ "app/a.yaml": yaml(configMap("a"), kept) });
     const labels = { team: "a" };
@@ -153,14 +153,12 @@ describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
     const spec = {
       destination: { name: "here", namespace: "default" },
       syncPolicy: { syncOptions: ["CreateNamespace=true"], managedNamespaceMetadata: { labels } },
-      ignoreDifferences: [{ kind: "Deployment", jsonPointers: ["/spec/replicas"] }],
     };
     await site.application("app", { path: "app" }, { spec, runs: [configMap("a"), kept], status: { resources: [] } });
 
     const app = (await site.imported()).of("app");
 
     expect(app).toMatchObject({ outcome: "takes-over", packages: ["app", "app-namespace"] });
-    expect(app?.warnings?.join()).toContain("ignoreDifferences does not carry over (Deployment: /spec/replicas)");
     expect(site.written("app-namespace")).toContain("team: a");
     expect(documentsOf((await site.run("render DIR/app")).out)).toMatchObject([
       { metadata: { name: "a", annotations: { "keelson.dev/prune": "confirm" } } },

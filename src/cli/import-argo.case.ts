@@ -27,6 +27,10 @@ interface ArgoSite {
   readonly clone: string;
   /** Applies an object with Argo CD's field manager, or with another. */
   put(object: KubeObject, manager?: string): Promise<void>;
+  /** A ConfigMap of `default`; undefined if it does not exist. */
+  get(name: string): Promise<KubeObject | undefined>;
+  /** Deletes the Applications, and applies. */
+  handOver(): Promise<Ran>;
   /** Creates an Application that deploys to `default`, prunes and heals. */
   application(name: string, source: JsonObject, extras?: Extras): Promise<KubeObject>;
   /** `DIR` in the line is the add-on directory. */
@@ -84,6 +88,8 @@ export async function argoSite(files: Files, { isOutside = false }: { isOutside?
   const environment = {
     ...{ HOME: home, KEELSON_STATE_DIR: home, PATH: process.env.PATH ?? "" },
     ...{ KEELSON_HELM: PROGRAMS.helm, KEELSON_KUSTOMIZE: PROGRAMS.kustomize },
+    KEELSON_SETTLE: "0s",
+    ADMISSION_CONTROLS_PATH: join(home, "none"),
     KUBECTL_OPTS: `--server=${client.server}`,
   };
   const run = (line: string): Promise<Ran> =>
@@ -91,9 +97,19 @@ export async function argoSite(files: Files, { isOutside = false }: { isOutside?
       line.split(" ").map((word) => word.replace("DIR", addons)),
       { operations, environment },
     );
+  const applications: string[] = [];
   const importLine = `import --addon-path DIR --clone ${clone}`;
   return {
     ...{ clone, put, run },
+    async get(name) {
+      const { items } = JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/configmaps")).body);
+      return (items as KubeObject[]).find(({ metadata }) => metadata.name === name);
+    },
+    async handOver() {
+      for (const name of applications)
+        await client.raw("DELETE", `/apis/argoproj.io/v1alpha1/namespaces/argocd/applications/${name}`);
+      return run("apply DIR --yes");
+    },
     async application(name, source, { metadata, spec, status, runs = [] } = {}) {
       const objects = await Promise.all(runs.map(placed));
       const instance = metadata?.namespace === undefined ? name : `${metadata.namespace}_${name}`;
@@ -109,6 +125,7 @@ export async function argoSite(files: Files, { isOutside = false }: { isOutside?
         status: { controllerNamespace: "argocd", resources: objects.map(refOf), ...status },
       });
       await put(object, "user");
+      applications.push(name);
       return { ...object, status: undefined };
     },
     async imported() {

@@ -45,7 +45,7 @@ describe.skipIf(LACKS_FLUX)("importing a HelmRelease with variables", { timeout:
     expect(atob(stored)).toContain("canary.zone.test:");
   });
 
-  it("names the ConfigMaps and variables that no longer reach the release", async () => {
+  it("names the variables that no longer reach the release", async () => {
     const valuesFrom = [
       { kind: "ConfigMap", name: "more" },
       { kind: "ConfigMap", name: "absent", optional: true },
@@ -56,7 +56,7 @@ describe.skipIf(LACKS_FLUX)("importing a HelmRelease with variables", { timeout:
     const { out } = await site.run("import");
 
     expect(out.match(/(?<=web: its package has today's values of ).*(?=, and later edits)/g)).toEqual([
-      "the ConfigMap flux-system/more and the variables DOMAIN, MAIL, TIER",
+      "the variables DOMAIN, MAIL",
     ]);
     expect(out).not.toContain("canary");
   });

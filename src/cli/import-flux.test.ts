@@ -1,5 +1,5 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: Flux's variables
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import type { ImportReport } from "../import/index.ts";
@@ -85,6 +85,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
       postBuild: { substitute: { A: "a" } },
     };
     const edited = kustomization("edited", { ...fields, namePrefix: "flux-" });
+    site.write({ "edited.yaml": edited });
     await site.reconcile([
       kustomization("wrapped", { ...fields, nameSuffix: "-1" }),
       edited,
@@ -117,11 +118,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     });
 
     expect((await imported(site)).results).toEqual({ plain: "takes-over" });
-    expect(site.read("plain/kustomization.yaml").match(/(?<=- \.\.\/\.\.\/plain\/).*/g)).toEqual([
-      "a.yaml",
-      "base",
-      "deep/b.yml",
-    ]);
+    expect((await site.run("render DIR/plain")).out.match(/(?<=^ {2}name: ).*/gm)?.sort()).toEqual(["a", "b", "c"]);
   });
 
   it("removes the unknown fields that Flux drops, but no field that the cluster only lacks", async () => {
@@ -311,7 +308,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     const secretPatch = { patch: JSON.stringify(objectOf("Secret", "login", { stringData: { a: "patch-canary" } })) };
     const site = await fluxSite({
       "root/all.yaml": [
-        kustomization("moves", { serviceAccountName: "tenant", suspend: true }),
+        kustomization("moves", { suspend: true }),
         kustomization("remote", {
           path: "moves",
           namePrefix: "r-",
@@ -336,6 +333,14 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     const include = [{ repository: { name: "foreign" }, toPath: "vendor" }];
     await site.put(objectOf("GitRepository", "both", { spec: { url: "https://git.example.test/site.git", include } }));
     await site.reconcile([kustomization("root", NO_TARGET)]);
+    const runs = (version: string): Promise<void> => {
+      const controller = deployment("kustomize-controller", { ...IN_FLUX, ...OF_FLUX });
+      return site.put(JSON.parse(JSON.stringify(controller).replace("web:1", `kustomize-controller:${version}`)));
+    };
+    await runs("v1.8.4");
+    expect((await site.run("import")).out).not.toContain("kubectl delete");
+    await runs("v1.8.5");
+    rmSync(join(site.clone, "addons"), { recursive: true });
 
     const { out } = await site.run("import");
 
@@ -346,7 +351,6 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     expect(out).toMatch(/k3s .* moves only together with HelmChart default\/traefik/);
     expect(site.read("k3s/kustomization.yaml")).toContain("group: helm.cattle.io");
     expect(existsSync(join(site.clone, "addons/patched"))).toBe(false);
-    expect(out).toContain("moves: serviceAccountName does not carry over");
     expect(out).toContain("moves: it is suspended, but its package will be reconciled");
     expect(out).toContain("Kustomization flux-system/remote stays with Flux and stops upgrading");
     expect(out).toContain("remove the Kustomization from Git, or its parent creates it again");

@@ -1,14 +1,17 @@
 // The folder in which `import` looks for the files of Kustomizations and Applications.
 
-import { execFile } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
-import { basename, dirname, join, resolve } from "node:path";
-import { KeelsonError } from "../errors/index.ts";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { runProcess } from "../async/index.ts";
+import { isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { withoutCredentials } from "../log/index.ts";
+import { FileRoot } from "../operations/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { workingTreeOf } from "../source/index.ts";
+import { squeezed } from "./public-text.ts";
 
 const WITHIN_MS = 30_000;
+const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
 const COMMIT = /^[0-9a-f]{40}(?:[0-9a-f]{24})?$/;
 const SHOWN_DIGITS = 8;
 
@@ -16,6 +19,16 @@ const SHOWN_DIGITS = 8;
 export class Elsewhere extends KeelsonError {
   constructor(message: string) {
     super("NotFound", message, { disposition: "user" });
+  }
+}
+
+/** A unit reads files of a submodule. */
+export class InSubmodule extends KeelsonError {
+  constructor(path: string) {
+    super(
+      "Refused",
+      `it reads the submodule ${path}, which Keelson's Git source does not fetch: commit those files to the repository, or name them as a remote base`,
+    );
   }
 }
 
@@ -49,6 +62,7 @@ export class Clone {
   readonly #copies: boolean;
   readonly #io: Pick<OperationIo, "environment" | "signal">;
   readonly #answers: Map<string, Promise<string | undefined>> = new Map();
+  #clearText: Promise<string> | undefined;
 
   /** @throws KeelsonError `InvalidFlag` if the folder does not exist */
   constructor(folder: string, addonPath: string, io: Pick<OperationIo, "environment" | "signal">) {
@@ -84,6 +98,51 @@ export class Clone {
     return { root, path, copies: this.#copies, notes: this.#copies ? [...notes, copied] : notes };
   }
 
+  /** Whether a path of a source is in the clone. */
+  has(source: ManagerSource, written: string): Promise<boolean> {
+    return this.locate(source, written).then(
+      () => true,
+      (error: unknown) => (isKeelsonError(error) ? false : Promise.reject(error)),
+    );
+  }
+
+  /** The text of the files in the last commit. A file in the working tree may have been decrypted there. */
+  clearText(): Promise<string> {
+    this.#clearText ??= this.#search("-h", "-e", "").then((text) => squeezed(text));
+    return this.#clearText;
+  }
+
+  /** The content of the files that have a text. */
+  async filesWith(text: string): Promise<readonly string[]> {
+    const paths = (await this.#search("-l", "-z", "-F", "-e", text)).split("\0").filter(Boolean);
+    const root = new FileRoot(this.#tree ?? this.folder);
+    return paths
+      .map((path) => path.replace(/^HEAD:/, ""))
+      .flatMap((path) => (root.has(path) ? String(root.read(path)) : []));
+  }
+
+  /** The submodule that has a file, relative to the clone. */
+  submoduleOf(file: string): string | undefined {
+    const tree = workingTreeOf(dirname(realPathOf(file)));
+    if (tree === undefined || this.#tree === undefined || tree === this.#tree || !isInside(tree, this.#tree))
+      return undefined;
+    return relative(this.#tree, tree);
+  }
+
+  async #search(...args: readonly string[]): Promise<string> {
+    const hasCommit = this.#tree !== undefined && (await this.#git("rev-parse", "HEAD")) !== undefined;
+    const scope = this.#tree === undefined ? "--no-index" : "--untracked";
+    return (
+      (await this.#git(
+        "grep",
+        "-I",
+        "--no-color",
+        "--no-line-number",
+        ...(hasCommit ? [...args, "HEAD"] : [scope, ...args]),
+      )) ?? ""
+    );
+  }
+
   /** A mirror has another URL, but the same commits. */
   async #isCloneOf({ url, commit = "" }: ManagerSource): Promise<boolean> {
     if (this.#tree === undefined) return false;
@@ -109,13 +168,12 @@ export class Clone {
     const { environment, signal } = this.#io;
     // A partial clone would download a missing commit.
     const env = { ...environment, GIT_NO_LAZY_FETCH: "1", GIT_OPTIONAL_LOCKS: "0", GIT_TERMINAL_PROMPT: "0" };
+    const limits = { timeoutMs: WITHIN_MS, maxOutputBytes: MAX_OUTPUT_BYTES };
     const answer =
       this.#answers.get(args.join(" ")) ??
-      new Promise<string | undefined>((done) => {
-        execFile("git", args, { cwd: this.#tree, env, timeout: WITHIN_MS, signal }, (error, stdout) =>
-          done(error === null ? stdout.trim() : undefined),
-        );
-      });
+      runProcess({ program: "git", args, env, cwd: this.#tree ?? this.folder, ...limits }, signal).then((end) =>
+        end.kind === "exited" && end.code === 0 ? end.stdout.toString().trim() : undefined,
+      );
     this.#answers.set(args.join(" "), answer);
     return answer;
   }

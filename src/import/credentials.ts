@@ -1,19 +1,23 @@
-// Recognises the secret values of a release. The search is not complete: a secret under an ordinary key, which the chart
-// puts into no Secret, looks like any other value. Does no I/O.
+// Recognises secret values. Without `Evidence.isPublic` the search is not complete: a secret under an ordinary key, which the
+// chart puts into no Secret, looks like any other value. Does no I/O.
 
-import { fieldOf, formsOf, isJsonObject, leavesOf, onlyEndsLikeCredential } from "../object/index.ts";
+import {
+  CREDENTIAL_WORDS,
+  fieldOf,
+  formsOf,
+  hasCredentialForm,
+  isCredentialName,
+  isJsonObject,
+  leavesOf,
+  onlyEndsLikeCredential,
+} from "../object/index.ts";
 import { derivedTest, keysIn } from "./derived-text.ts";
 import { isNamingKey, SecretNames } from "./secret-names.ts";
 import { parseDocuments } from "./values-text.ts";
 
-const KEY_USES =
-  "api|app|access|secret|private|licen[sc]e|account|tls|auth|master|encryption|signing|shared|session|routing";
-const WORDS = "pass(?:word|phrase|wd)?|pwd|secret|token|credential|creds|connection[-_.]?string|authorization|dsn|salt";
-const CREDENTIAL = `(?:${WORDS}|(?:${KEY_USES})[-_.]?key)s?(?:[-_.]?(?:hash|base|base64|b64|value|data))?`;
-const CREDENTIAL_KEY = new RegExp(`${CREDENTIAL}$`, "i");
 /** A credential in a command line, a configuration file or a URL's query. Variables and templates are no credentials. */
 const ASSIGNMENT = new RegExp(
-  String.raw`(?<![\w.-])([\w.-]*${CREDENTIAL})["']?[ \t]*[:=][ \t]*["']?(?!(?:true|false|null)\b)(?=([^\s"'$<{/][^\s"']*))`,
+  String.raw`(?<![\w.-])([\w.-]*${CREDENTIAL_WORDS})["']?[ \t]*[:=][ \t]*["']?(?!(?:true|false|null)\b)(?=([^\s"'$<{/][^\s"']*))`,
   "gi",
 );
 /** A value that only says which variable or file has the credential. */
@@ -37,10 +41,12 @@ export interface Evidence {
   readonly values: unknown;
   /** Texts that came from Secrets. */
   readonly known: readonly string[];
+  /** For a unit from a clone: whether a text is in clear text already. Any other text is secret. */
+  readonly isPublic?: ((text: string) => boolean) | undefined;
 }
 
 /** Builds the test for the values of one release. */
-export function secretTest({ manifests, values, known }: Evidence): SecretTest {
+export function secretTest({ manifests, values, known, isPublic }: Evidence): SecretTest {
   const objects = manifests.flatMap(parseDocuments).flatMap(itemsOf);
   const names = new SecretNames(objects);
   const secrets = objects.filter((object) => fieldOf(object, "kind") === "Secret");
@@ -63,6 +69,7 @@ export function secretTest({ manifests, values, known }: Evidence): SecretTest {
   const isDerived = derivedTest(known);
   const isSecret = (scalar: Scalar): boolean =>
     withDecoded(scalar.text).some(isDerived) ||
+    ((!scalar.isNumber || scalar.text.length >= MIN_PART) && isPublic?.(scalar.text) === false) ||
     isCredential(scalar, names) ||
     (isInSecret(scalar) && !isMountedName(scalar)) ||
     withDecoded(scalar.text).some((whole) => spreading.some((part) => contains(squeezed(whole), part)));
@@ -74,7 +81,7 @@ export function secretTest({ manifests, values, known }: Evidence): SecretTest {
 
 /** Whether a text has a private key, or a URL with credentials. */
 export function hasCredentialText(text: string): boolean {
-  return CREDENTIAL_TEXT.test(text);
+  return CREDENTIAL_TEXT.test(text) || hasCredentialForm(text);
 }
 
 interface Scalar {
@@ -106,7 +113,7 @@ function scalarsOf(value: unknown, keys: readonly string[]): readonly Scalar[] {
 
 function isCredential({ keys, text }: Scalar, names: SecretNames): boolean {
   const isCredentialKey = (key: string): boolean =>
-    CREDENTIAL_KEY.test(key) && !isNamingKey(key) && !onlyEndsLikeCredential(key);
+    isCredentialName(key) && (key.toLowerCase() !== "auth" || key === keys.at(-1)) && !isNamingKey(key);
   const isUnderKey = keys.some(isCredentialKey) && !names.has(keys, text) && !VARIABLE.test(text);
   const isAssigned = [...text.matchAll(ASSIGNMENT)].some(
     ([, key = "", value = ""]) => !onlyEndsLikeCredential(key) && !names.has([key], value) && !VARIABLE.test(value),

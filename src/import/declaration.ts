@@ -16,8 +16,9 @@ export interface Controller {
   readonly sourceChart?: ReleaseName;
 }
 
-/** A key of a Secret that gives a release values. */
-export interface SecretKey {
+/** A key of a Secret or ConfigMap that gives a release values. */
+export interface ValuesKey {
+  readonly kind: "ConfigMap" | "Secret";
   readonly namespace: string;
   readonly name: string;
   readonly valuesKey: string;
@@ -36,9 +37,9 @@ export interface Declaration {
   readonly chartHint?: string | undefined;
   /** The controller has replaced the chart's defaults with other values files of the chart. */
   readonly hasOtherDefaults?: boolean;
-  /** The values that come from no Secret. */
+  /** The values in the controller's own object. */
   readonly openValues: JsonObject;
-  readonly secretKeys: readonly SecretKey[];
+  readonly valuesKeys: readonly ValuesKey[];
   /** Texts from Secrets that were substituted into the controller's object. */
   readonly substituted: readonly string[];
   readonly dependencies: readonly ReleaseName[];
@@ -46,9 +47,16 @@ export interface Declaration {
     readonly patches?: readonly PackagePatch[];
     readonly images?: readonly JsonObject[];
     readonly hooks?: "Skip";
+    readonly deleteHooks?: "Skip";
     readonly crds?: "Skip";
     readonly schemaValidation?: "Skip";
   };
+  /** The entries of `spec.patches` that have no text of the user's. */
+  readonly ownPatches?: readonly PackagePatch[];
+  /** The values of the variables that come from no Secret. */
+  readonly variables?: readonly string[];
+  /** The HelmRelease. */
+  readonly object?: KubeObject;
   /** Settings that do not carry over. */
   readonly notes: readonly string[];
 }
@@ -57,7 +65,7 @@ export interface Declaration {
 export const UNDECLARED: Declaration = {
   charts: [],
   openValues: {},
-  secretKeys: [],
+  valuesKeys: [],
   substituted: [],
   dependencies: [],
   spec: {},

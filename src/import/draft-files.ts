@@ -1,16 +1,13 @@
 // Turns a draft into the files of a package.
 
 import { KeelsonError } from "../errors/index.ts";
-import { AFTER_ANNOTATION, type JsonObject } from "../object/index.ts";
+import { AFTER_ANNOTATION, INSTALL_AFTER_ANNOTATION, type JsonObject } from "../object/index.ts";
 import type { AddedFile } from "../operations/index.ts";
 import { DESCRIPTOR_API_VERSION, DESCRIPTOR_FILE, parseDescriptor } from "../source/index.ts";
 import { listAt } from "./declaration.ts";
 import { ownSecretName } from "./helm/values.ts";
 import type { Copy, Draft } from "./unit.ts";
 import { formatValues } from "./values-text.ts";
-
-/** Names the Kustomization or Application that a package was written for, so that the next import finds the package. */
-export const IMPORTED_ANNOTATION = "source.keelson.dev/imported-from";
 
 /** What a draft lacks. */
 export interface Completion {
@@ -19,6 +16,8 @@ export interface Completion {
   readonly encrypted?: AddedFile | undefined;
   /** The add-ons that the package waits for. */
   readonly after?: readonly string[];
+  /** Those that only its installation waits for. */
+  readonly installAfter?: readonly string[];
   readonly annotations?: JsonObject;
 }
 
@@ -27,7 +26,10 @@ export interface Completion {
  *
  * @throws KeelsonError `Refused` if the descriptor would be invalid
  */
-export function filesOf(draft: Draft, { name, encrypted, after = [], ...more }: Completion): readonly AddedFile[] {
+export function filesOf(
+  draft: Draft,
+  { name, encrypted, after = [], installAfter = [], ...more }: Completion,
+): readonly AddedFile[] {
   const isReferenced = !isEmpty(draft.secretValues) && encrypted === undefined;
   const spec = withoutEmpty({
     ...draft.spec,
@@ -38,7 +40,12 @@ export function filesOf(draft: Draft, { name, encrypted, after = [], ...more }: 
       ...(isReferenced ? [{ kind: "Secret", name: ownSecretName(name) }] : []),
     ],
   });
-  const annotations = withoutEmpty({ ...draft.annotations, [AFTER_ANNOTATION]: after.join(", "), ...more.annotations });
+  const annotations = withoutEmpty({
+    ...draft.annotations,
+    [AFTER_ANNOTATION]: after.join(", "),
+    [INSTALL_AFTER_ANNOTATION]: installAfter.join(", "),
+    ...more.annotations,
+  });
   const metadata = withoutEmpty({ name, namespace: draft.namespace, annotations });
   const descriptor = valuesFile(DESCRIPTOR_FILE, {
     apiVersion: DESCRIPTOR_API_VERSION,

@@ -1,9 +1,7 @@
 // Encrypts a package's secret values with the SOPS rules of its folder. The plain text only passes through a pipe.
 
-import { execFile } from "node:child_process";
-
 import { dirname, join, resolve } from "node:path";
-import { throwIfAborted } from "../async/index.ts";
+import { runProcess } from "../async/index.ts";
 import { MAX_FILE_BYTES } from "../manifest/index.ts";
 import { type JsonObject, leavesOf } from "../object/index.ts";
 import type { AddedFile } from "../operations/index.ts";
@@ -67,15 +65,9 @@ function isEncrypted(bytes: Buffer): boolean {
 /** Returns the output of sops, or its error. */
 async function run(args: readonly string[], text: string, tools: SopsTools): Promise<Buffer | string> {
   const { program = "sops", environment: env, signal } = tools;
-  const limits = { timeout: WITHIN_MS, maxBuffer: MAX_FILE_BYTES, killSignal: "SIGKILL", signal } as const;
-  const result = await new Promise<Buffer | string>((done) => {
-    const child = execFile(program, args, { env, encoding: "buffer", ...limits }, (error, stdout, stderr) => {
-      const message = stderr.toString().replace(/\s+/g, " ").trim().slice(0, MAX_MESSAGE);
-      done(error === null ? stdout : message || `${program} cannot be run, or was killed: install sops 3.10 or newer`);
-    });
-    // Ignore write errors: sops may exit before it has read all input.
-    child.stdin?.on("error", () => {}).end(text);
-  });
-  throwIfAborted(signal);
-  return result;
+  const limits = { timeoutMs: WITHIN_MS, maxOutputBytes: MAX_FILE_BYTES };
+  const end = await runProcess({ program, args, env, input: text, ...limits }, signal);
+  if (end.kind === "exited" && end.code === 0) return end.stdout;
+  const message = end.kind === "exited" ? end.stderr.replace(/\s+/g, " ").trim().slice(0, MAX_MESSAGE) : "";
+  return message || `${program} cannot be run, or was killed: install sops 3.10 or newer`;
 }

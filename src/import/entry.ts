@@ -13,13 +13,15 @@ import type { Clone } from "./clone.ts";
 import { filesOf, isEmpty } from "./draft-files.ts";
 import { encryptValues } from "./encrypt.ts";
 import type { ChartSearch } from "./helm/chart.ts";
-import { idOf, type ReleaseName } from "./helm/releases.ts";
+import type { ReleaseDetails } from "./helm/details.ts";
+import type { ReleaseName } from "./helm/releases.ts";
 import { ownSecretName, pathsOf } from "./helm/values.ts";
 import type { PackageNames } from "./names.ts";
 import type { Opening } from "./open-package.ts";
-import type { OrderedPackage } from "./order.ts";
+import type { Dependencies, OrderedPackage } from "./order.ts";
 import type { Imported } from "./report.ts";
 import type { Draft, Manager } from "./unit.ts";
+import { keyOf, type Requirement } from "./unit.ts";
 
 /** What all parts of one import share. */
 export interface Context extends Term, Omit<Opening, "inputs"> {
@@ -29,16 +31,18 @@ export interface Context extends Term, Omit<Opening, "inputs"> {
   readonly clone: Clone;
   readonly existing: readonly FoundPackage[];
   readonly names: PackageNames;
+  /** The ids of the units that may get more permissions than they have. */
+  readonly granted: ReadonlySet<string>;
   /** The id of a manager's entry. That of a HelmRelease or HelmChart is its release's. */
   readonly idOfManager: (manager: Manager) => string;
 }
 
 /** An entry that has been compared with the cluster. */
-export interface Entry<T extends Imported = Imported> {
+export interface Entry {
   /** Also its name in messages. */
   readonly id: string;
   /** What is reported whatever the outcome is. */
-  readonly row: Omit<T, "outcome">;
+  readonly row: Omit<Imported, "outcome"> & ReleaseDetails;
   /** Why it is not imported. It then has no packages. */
   readonly failure?: string;
   readonly packages: readonly PlannedPackage[];
@@ -48,24 +52,23 @@ export interface Entry<T extends Imported = Imported> {
   readonly managers: readonly OtherManager[];
   /** Its objects that are not ready, as `KIND NAME`. */
   readonly unready?: readonly string[];
-  /** The other entries that it cannot move without, by id, each with the reason worded to follow "it". */
-  readonly linked: ReadonlyMap<string, string>;
+  readonly requires: readonly Requirement[];
 }
 
 /** A package of an entry. */
 export interface PlannedPackage extends OrderedPackage {
   /** The files to write, given its dependencies. Undefined if the package exists. */
-  readonly files?: (after: readonly string[]) => readonly AddedFile[];
+  readonly files?: (order: Pick<Dependencies, "after" | "installAfter">) => readonly AddedFile[];
 }
 
 /** The id of a release's entry. */
 export function idOfRelease(release: ReleaseName): string {
-  return `release ${idOf(release)}`;
+  return keyOf({ ...release, kind: "Release" });
 }
 
 /** An entry that is not imported. */
-export function failed<T extends Imported>(id: string, row: Entry<T>["row"], failure: string): Entry<T> {
-  return { id, row, failure, packages: [], differences: [], managers: [], linked: new Map() };
+export function failed(id: string, row: Entry["row"], failure: string): Entry {
+  return { id, row, failure, packages: [], differences: [], managers: [], requires: [] };
 }
 
 /** A new package, and where it keeps its secret values. */
@@ -74,22 +77,25 @@ export interface Planned extends Pick<Imported, "secretValues"> {
   readonly notes: readonly string[];
 }
 
-/** Completes a draft. Its secret values are encrypted if the directory has a rule for that, and `mayEncrypt` allows it. */
+/** Completes a draft. Its secret values are encrypted if the directory has a rule for that. */
 export async function planPackage(
   draft: Draft,
-  options: { readonly name: string; readonly objects: readonly KubeObject[]; readonly mayEncrypt: boolean },
+  options: { readonly name: string; readonly objects: readonly KubeObject[] },
   { settings, io, signal }: Context,
 ): Promise<Planned> {
-  const { name, objects, mayEncrypt } = options;
+  const { name, objects } = options;
   const { secretValues = {}, hiddenKeys = [] } = draft;
   const tools = { folder: join(settings.addonPath, name), program: settings.sops, environment: io.environment, signal };
-  const sops = isEmpty(secretValues) || !mayEncrypt ? undefined : await encryptValues(secretValues, hiddenKeys, tools);
+  const sops =
+    isEmpty(secretValues) || draft.isSecretOverriding === true
+      ? undefined
+      : await encryptValues(secretValues, hiddenKeys, tools);
   const encrypted = typeof sops === "string" ? undefined : sops;
   const annotations = hasNodeNetwork(objects) ? { [PRUNE_ANNOTATION]: PRUNE_CONFIRM } : {};
   const place = encrypted === undefined ? { secret: ownSecretName(name) } : { file: join(name, encrypted.path) };
   const paths = pathsOf(secretValues, hiddenKeys).map((keys) => withoutCredentials(formatPath(keys)));
   return {
-    planned: { name, objects, files: (after) => filesOf(draft, { name, encrypted, after, annotations }) },
+    planned: { name, objects, files: (order) => filesOf(draft, { name, encrypted, ...order, annotations }) },
     ...(paths.length > 0 && { secretValues: { paths, ...place } }),
     notes: typeof sops === "string" ? [`its secret values are behind a reference, because ${sops}`] : [],
   };

@@ -1,7 +1,16 @@
 import { join } from "node:path";
 import type { Settings } from "../config/index.ts";
-import { describeManager, findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../controllers/addon/index.ts";
+import {
+  describeManager,
+  findReleases,
+  MANAGER_KINDS,
+  type OtherManager,
+  releaseOfHelmRelease,
+  stepsToStop,
+} from "../controllers/addon/index.ts";
 import { isKeelsonError, messageOf } from "../errors/index.ts";
+import { shellQuote } from "../log/index.ts";
+import { AFTER_ANNOTATION, INSTALL_AFTER_ANNOTATION, listSome } from "../object/index.ts";
 import { install, loadVariants } from "../operations/index.ts";
 import { type OperationIo, withClient } from "../setup/index.ts";
 import { releaseOf, requireLocalPath } from "../source/index.ts";
@@ -9,15 +18,14 @@ import { type ArgoRemains, argoRemains } from "./argo-cd/remains.ts";
 import { unlessForbidden, valueAt } from "./declaration.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
-import { firstOf } from "./first-of.ts";
 import { type FluxRemains, fluxRemains } from "./flux/remains.ts";
-import { packageOfRelease, prepareRelease, type ReleaseEntry } from "./helm/entry.ts";
 import { idOf } from "./helm/releases.ts";
+import { packageOfRelease } from "./helm/units.ts";
 import { type Dependencies, dependenciesOf, heldBack, type Ordered } from "./order.ts";
 import { describeReaders } from "./read-by-manager.ts";
-import { type Imported, type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
+import { type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
 import { type ImportOptions, type Selected, select } from "./selection.ts";
-import { keyOf, type Moves, type UnitInputs } from "./unit.ts";
+import { keyOf, type Moves } from "./unit.ts";
 import { packagesOfUnit, prepareUnit } from "./unit-entry.ts";
 
 /** The result of `keelson import`. */
@@ -27,7 +35,7 @@ export interface ImportReport {
   readonly releases: readonly ImportedRelease[];
   /** Flux's Kustomizations and Argo CD's Applications, parents first. */
   readonly units?: readonly ImportedUnit[];
-  /** The folder in which the files of `units` were looked for. */
+  /** The folder in which the files of Flux and Argo CD were looked for. */
   readonly clone?: string;
   /** The directory has environments or overrides, which the comparison with the cluster has not applied. */
   readonly hasOverrides: boolean;
@@ -53,82 +61,79 @@ export async function importReleases(
     const { context } = selected;
     const prepared = await prepareAll(selected);
     const dependencies = dependenciesOf(orderOf(prepared, selected));
-    const releaseEntries = prepared.releases.map((entry) => write(entry, dependencies, context));
-    const unitEntries = prepared.units.map((entry) => write(entry, dependencies, context));
+    const entries = prepared.map((entry) => write(entry, dependencies, context));
     const earlier = await movedEarlier(context);
-    const held = holdsOf([...releaseEntries, ...unitEntries], { dependencies, earlier }, context);
-    const releases = releaseEntries.map((entry) => resultOf(entry, held.get(entry.id)));
-    const units = unitEntries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const held = holdsOf(entries, { dependencies, earlier }, context);
+    const results = entries.map((entry) => resultOf(entry, held.get(entry.id)));
+    const units = results.filter((each): each is ImportedUnit => "kind" in each);
+    const releases = results.filter((each) => !("kind" in each));
     const moving = new Set([...earlier, ...releases.filter(moves).map(idOfRelease), ...units.filter(moves).map(keyOf)]);
     const isMoving: Moves = (manager) => moving.has(context.idOfManager(manager));
-    const packages = [...releaseEntries, ...unitEntries].flatMap((entry) => entry.packages);
+    const packages = entries.flatMap((entry) => entry.packages);
     const outcome = { releases, units, packages, moves: isMoving, cluster: context.cluster };
     const { warnings: ofFlux, ...flux } = await fluxRemains(outcome);
     const { warnings: ofArgo, ...argo } = await argoRemains(outcome);
-    const excluded = unitEntries.some((each) => each.packages.length > 0) ? excludeOthers(snapshot, context) : [];
+    const excluded = units.some((each) => each.packages !== undefined) ? excludeOthers(snapshot, context) : [];
     const readers = packages.length > 0 ? await describeReaders(selected.allUnits, context) : [];
     const warnings = [
       ...selected.warnings,
       ...readers,
       ...excluded,
-      ...awaited([...releaseEntries, ...unitEntries], dependencies),
+      ...awaited(entries, dependencies),
       ...ofFlux,
       ...ofArgo,
     ];
     return {
       ...{ clusterName, path: settings.addonPath, releases, hasOverrides: variants.length > 0, ...flux, ...argo },
-      ...(units.length > 0 && { units, clone: context.clone.folder }),
+      ...(units.length > 0 && { units }),
+      ...((units.length > 0 || flux.flux !== undefined) && { clone: context.clone.folder }),
       ...(warnings.length > 0 && { warnings }),
     };
   });
 }
 
-interface Prepared {
-  readonly releases: readonly ReleaseEntry[];
-  readonly units: readonly Entry<ImportedUnit>[];
-}
-
-/** Releases come first, so that they get their own names. */
-async function prepareAll({ context, releases, units, allUnits }: Selected): Promise<Prepared> {
-  const prepared: { releases: ReleaseEntry[]; units: Entry<ImportedUnit>[] } = { releases: [], units: [] };
-  const progress = (name: string): void => {
-    const done = prepared.releases.length + prepared.units.length;
-    context.io.progress(`importing ${name} (${done + 1} of ${releases.length + units.length})`);
-  };
-  // A package that exists may have values that are encrypted for the key of any Kustomization.
-  const sops: Record<string, string> = {};
-  for (const unit of context.existing.length > 0 && releases.length > 0 ? allUnits : [])
-    Object.assign(sops, (await unit.inputs().catch(unlessUnreadable))?.sops);
-  for (const listed of releases) {
-    progress(idOf(listed));
-    const hasTwin = releases.some((each) => each !== listed && each.name === listed.name);
-    prepared.releases.push(await prepareRelease(listed, { hasTwin, sops }, context));
-  }
+async function prepareAll({ context, units }: Selected): Promise<readonly Entry[]> {
+  const entries: Entry[] = [];
   for (const unit of units) {
-    progress(keyOf(unit));
-    prepared.units.push(await prepareUnit(unit, context));
+    context.io.progress(
+      `importing ${unit.kind === "Release" ? idOf(unit) : keyOf(unit)} (${entries.length + 1} of ${units.length})`,
+    );
+    entries.push(await prepareUnit(unit, context));
   }
-  // A chart's package lacks the HelmReleases that the chart renders, so it is of no use without their packages.
-  const usable = prepared.releases.filter(({ failure }) => failure === undefined);
-  const alone = heldBack(new Map(usable.map(({ id, linked }) => [id, linked])));
-  const unlessAlone = (entry: ReleaseEntry): ReleaseEntry => {
+  const usable = entries.filter(({ failure }) => failure === undefined);
+  const alone = heldBack(
+    new Map(
+      usable.map(({ id, requires }) => [
+        id,
+        new Map(
+          linksOf(
+            requires.filter(({ isVital }) => isVital),
+            context,
+          ),
+        ),
+      ]),
+    ),
+  );
+  return entries.map((entry) => {
     const { name, namespace, chart } = entry.row;
     const reason = alone.get(entry.id);
-    const row = { name, namespace, ...(chart && { chart }) };
-    return reason === undefined ? entry : failed(entry.id, row, `it ${reason}: import both`);
-  };
-  return { ...prepared, releases: prepared.releases.map(unlessAlone) };
+    return reason === undefined
+      ? entry
+      : failed(entry.id, { name, namespace, ...(chart && { chart }) }, `it ${reason}: import both`);
+  });
 }
 
-function unlessUnreadable(error: unknown): UnitInputs | undefined {
-  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
-  return undefined;
+function linksOf(
+  requires: Entry["requires"],
+  { idOfManager }: Context,
+): readonly (readonly [id: string, why: string])[] {
+  return requires.map(({ manager, why }) => [idOfManager(manager), why]);
 }
 
 /** All that a package can depend on: the entries, and what is not selected. */
-function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyMap<string, Ordered> {
+function orderOf(prepared: readonly Entry[], { allUnits, context }: Selected): ReadonlyMap<string, Ordered> {
   const { existing, idOfManager } = context;
-  const entries = new Map<string, Entry>([...prepared.releases, ...prepared.units].map((each) => [each.id, each]));
+  const entries = new Map<string, Entry>(prepared.map((each) => [each.id, each]));
   const partsOf = (id: string, written: readonly { readonly name: string }[]): Pick<Ordered, "packages" | "stays"> => {
     const entry = entries.get(id);
     if (entry !== undefined && entry.failure === undefined) return { packages: entry.packages, stays: false };
@@ -140,11 +145,10 @@ function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyM
     if (found.descriptor.spec.chart !== undefined)
       all.set(id, { ...partsOf(id, [found]), needs: [], children: [], covers: [] });
   }
-  for (const { id, needs = [] } of prepared.releases)
-    all.set(id, { ...partsOf(id, all.get(id)?.packages ?? []), needs, children: [], covers: [] });
   for (const unit of allUnits)
     all.set(keyOf(unit), {
       ...partsOf(keyOf(unit), packagesOfUnit(unit, existing)),
+      isOrderedOnce: unit.kind === "Application",
       needs: unit.needs.map(idOfManager),
       children: unit.children.map(idOfManager),
       covers: unit.covers.map(idOfManager),
@@ -153,24 +157,26 @@ function orderOf(prepared: Prepared, { allUnits, context }: Selected): ReadonlyM
 }
 
 /** Writes the new packages of an entry, and warns of the dependencies that they lack. */
-function write<T extends Imported>(
-  entry: Entry<T>,
+function write(
+  entry: Entry,
   dependencies: ReadonlyMap<string, Dependencies>,
   { settings: { addonPath } }: Context,
-): Entry<T> {
+): Entry {
   const warnings = new Set(entry.row.warnings);
   for (const { name, files } of entry.packages) {
-    const { after = [], cyclic = [], lost = [] } = dependencies.get(name) ?? {};
+    const { after = [], installAfter = [], cyclic = [], lost = [] } = dependencies.get(name) ?? {};
     if (files === undefined) continue;
     try {
-      install(join(addonPath, name), files(after), true);
+      install(join(addonPath, name), files({ after, installAfter }), true);
     } catch (cause) {
       const why = `cannot write to ${addonPath} (see --addon-path): ${messageOf(cause)}`.replace(/, \w+ '.*/s, "");
       return failed(entry.id, entry.row, isKeelsonError(cause) ? cause.message : why);
     }
     // A dependency that is no add-on would make the package wait forever.
-    for (const id of lost.map((each) => each.replace(/^release /, "")))
-      warnings.add(`it depends on ${id}, which is no package: once it is, add it to keelson.dev/after`);
+    for (const id of lost.map((each) => each.replace(/^Release /, "")))
+      warnings.add(
+        `it depends on ${id}, which is no package: once it is, add it to ${dependencies.get(name)?.installAfter ? INSTALL_AFTER_ANNOTATION : AFTER_ANNOTATION}`,
+      );
     for (const other of cyclic) warnings.add(`it does not wait for ${other}, which needs it to become ready`);
   }
   return { ...entry, row: { ...entry.row, warnings: [...warnings] } };
@@ -180,11 +186,11 @@ function write<T extends Imported>(
 function awaited(entries: readonly Entry[], dependencies: ReadonlyMap<string, Dependencies>): readonly string[] {
   return entries.flatMap(({ packages, unready = [] }) => {
     const own = packages.map(({ name }) => name);
-    const waiting = [...dependencies].flatMap(([name, { after }]) =>
-      after.some((each) => own.includes(each)) ? name : [],
+    const waiting = [...dependencies].flatMap(([name, { after, installAfter = [] }]) =>
+      [...after, ...installAfter].some((each) => own.includes(each)) ? name : [],
     );
     if (unready.length === 0 || waiting.length === 0) return [];
-    return `${own.join(", ")} is not ready (${firstOf(unready, 1)}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after`;
+    return `${own.join(", ")} is not ready (${listSome(unready, 1)}), and the take-over of ${waiting.join(", ")} will wait until it is: correct that before the steps, or remove it from their keelson.dev/after or install-after`;
   });
 }
 
@@ -203,19 +209,31 @@ async function movedEarlier(context: Context): Promise<readonly string[]> {
 function holdsOf(
   entries: readonly Entry[],
   known: { readonly dependencies: ReadonlyMap<string, Dependencies>; readonly earlier: readonly string[] },
-  { idOfManager }: Context,
+  context: Context,
 ): ReadonlyMap<string, string> {
+  const { idOfManager } = context;
   const owners = new Map(entries.flatMap(({ id, packages }) => packages.map(({ name }) => [name, id])));
-  const requiredBy = ({ packages, managers, linked }: Entry): ReadonlyMap<string, string> => {
-    const after = packages.flatMap(({ name }) => known.dependencies.get(name)?.after ?? []);
+  const requiredBy = ({ packages, managers, requires }: Entry): ReadonlyMap<string, string> => {
+    const after = packages.flatMap(({ name }) => {
+      const { after = [], installAfter = [] } = known.dependencies.get(name) ?? {};
+      return [...after, ...installAfter];
+    });
+    const leadOn = (manager: OtherManager): string =>
+      `: ${stepsToStop(manager)}. Then run ${packages.map(({ name }) => `keelson adopt helm/${name} ${shellQuote(context.settings.addonPath)} --ignore-manager`).join(" and ")}`;
     const readable = managers.filter(({ isForbidden }) => !isForbidden);
     return new Map([
       // Its package would wait for that one, and meanwhile nothing would reconcile its objects.
       ...after
         .filter((name) => owners.has(name))
         .map((name) => [owners.get(name) ?? "", `depends on ${name}, which does not move yet`] as const),
-      ...readable.map((each) => [idOfManager(each), `has another manager (${describeManager(each)})`] as const),
-      ...linked,
+      ...readable.map(
+        (each) =>
+          [
+            idOfManager(each),
+            `has another manager (${describeManager(each)})${each.isRemote ? leadOn(each) : ""}`,
+          ] as const,
+      ),
+      ...linksOf(requires, context),
     ]);
   };
   const same = entries.filter(({ failure, differences }) => failure === undefined && differences.length === 0);
@@ -227,10 +245,10 @@ function holdsOf(
   );
 }
 
-function resultOf<T extends Imported>(entry: Entry<T>, hold: string | undefined): Omit<T, "outcome"> & Imported {
+function resultOf(entry: Entry, hold: string | undefined): ImportedRelease {
   const { failure, differences, packages } = entry;
   const { warnings = [], ...known } = entry.row;
-  const row = { ...known, ...(warnings.length > 0 && { warnings }) } as Omit<T, "outcome"> & Omit<Imported, "outcome">;
+  const row = { ...known, ...(warnings.length > 0 && { warnings }) };
   const reasons = [...differences, ...(hold === undefined ? [] : [hold])].join(", and ");
   if (failure !== undefined) return { ...row, outcome: "not-imported", message: failure };
   if (packages.length === 0)

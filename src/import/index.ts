@@ -12,5 +12,7 @@
  */
 
 export { type ImportReport, importReleases } from "./import.ts";
-export { type Imported, type ImportedRelease, type ImportedUnit, moves } from "./report.ts";
+export type { Imported, ImportedRelease, ImportedUnit } from "./report.ts";
 export { importSecrets } from "./secrets.ts";
+export type { Step } from "./steps/step.ts";
+export { stepsOf } from "./steps/steps.ts";

@@ -10,6 +10,8 @@ export interface Ordered {
   /** It has objects, but no package for them. */
   readonly stays: boolean;
   readonly needs: readonly string[];
+  /** Its needs only order the first installation, as sync waves do. */
+  readonly isOrderedOnce?: boolean;
   /** A child is created only once its parent's needs are met, so it has those needs too. */
   readonly children: readonly string[];
   readonly covers: readonly string[];
@@ -24,6 +26,8 @@ export interface OrderedPackage {
 /** The dependencies of one package. */
 export interface Dependencies {
   readonly after: readonly string[];
+  /** The packages that only its installation waits for. */
+  readonly installAfter?: readonly string[];
   /** The packages that it must not wait for, because they wait for it, or need it to become ready. */
   readonly cyclic: readonly string[];
   /** The ids of its needs that have no package. */
@@ -37,7 +41,7 @@ export function dependenciesOf(all: ReadonlyMap<string, Ordered>): ReadonlyMap<s
   for (const [id, { children }] of all)
     for (const child of children) parents.set(child, [...(parents.get(child) ?? []), id]);
   const result = new Map<string, Dependencies>();
-  for (const [id, { packages }] of all) {
+  for (const [id, { packages, isOrderedOnce }] of all) {
     const line = reachable([id], (each) => parents.get(each) ?? []);
     const named = [...line].flatMap((each) => all.get(each)?.needs ?? []);
     // What has no package passes its own needs on.
@@ -52,7 +56,7 @@ export function dependenciesOf(all: ReadonlyMap<string, Ordered>): ReadonlyMap<s
       const cyclic = wanted.filter((other) => reachable([other], (each) => waits.get(each) ?? []).has(name));
       const after = wanted.filter((other) => !cyclic.includes(other)).sort();
       waits.set(name, [...(waits.get(name) ?? []), ...after]);
-      result.set(name, { after, cyclic, lost });
+      result.set(name, isOrderedOnce ? { after: [], installAfter: after, cyclic, lost } : { after, cyclic, lost });
     }
   }
   return result;

@@ -1,6 +1,7 @@
 // What `keelson import` reports of each release, Kustomization and Application, also as JSON.
 
-import type { ClusterObjects, Controller } from "./declaration.ts";
+import type { ClusterObjects } from "./declaration.ts";
+import type { ReleaseDetails } from "./helm/details.ts";
 import type { OrderedPackage } from "./order.ts";
 import type { Moves, Unit } from "./unit.ts";
 
@@ -27,21 +28,11 @@ export interface Imported {
 }
 
 /** The result for one Helm release. */
-export interface ImportedRelease extends Imported {
-  /** The chart's name and version. */
-  readonly chart?: string;
-  readonly controller?: Controller;
-  /** The release whose chart renders this one's HelmRelease, as `NAMESPACE/NAME`. */
-  readonly parent?: string;
-  /** For a release that needs no package: the namespace of its Secrets, which no take-over moves. */
-  readonly storage?: string;
-  /** The take-over waits for `keelson adopt` even if nothing differs. */
-  readonly needsAdopt?: boolean;
-}
+export interface ImportedRelease extends Imported, ReleaseDetails {}
 
 /** The result for one Kustomization or Application. */
 export interface ImportedUnit extends Imported {
-  readonly kind: Unit["kind"];
+  readonly kind: Exclude<Unit["kind"], "Release">;
   /** It was not imported because its files are in another repository, or its objects in another cluster. */
   readonly isElsewhere?: boolean;
 }

@@ -2,17 +2,15 @@ import type { Settings } from "../config/index.ts";
 import { describeAbsence, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { JsonObject } from "../object/index.ts";
+import { COPY_ANNOTATION } from "../object/index.ts";
 import { loadVariants } from "../operations/index.ts";
 import { type OperationIo, withClient } from "../setup/index.ts";
-import { mappingAt } from "./declaration.ts";
+import { referencesOf } from "../source/index.ts";
 import { ownSecret } from "./draft-files.ts";
-import { type Context, secretOfExisting } from "./entry.ts";
-import { packageOfRelease } from "./helm/entry.ts";
-import { readInstalled } from "./helm/installed.ts";
-import type { ListedRelease } from "./helm/releases.ts";
+import type { Context } from "./entry.ts";
 import { type ImportOptions, select } from "./selection.ts";
 import type { Copy, Unit } from "./unit.ts";
-import { draftUnit, originOf, packagesOfUnit } from "./unit-entry.ts";
+import { Packager, packagesOfUnit } from "./unit-entry.ts";
 
 /**
  * Runs `keelson import --secrets`: returns the Secrets and ConfigMaps that the directory's imported packages need, with their
@@ -29,9 +27,8 @@ export async function importSecrets(
   const absence = describeAbsence(snapshot);
   if (absence !== undefined) throw new KeelsonError("Unreadable", absence);
   return withClient(settings, io, async (client) => {
-    const { context, releases, units } = await select(options, { client, signal: io.signal, settings, io, existing });
+    const { context, units } = await select(options, { client, signal: io.signal, settings, io, existing });
     const all: JsonObject[] = [];
-    for (const listed of releases) all.push(...(await ofRelease(listed, context)));
     for (const unit of units) all.push(...(await ofUnit(unit, context)));
     if (all.length === 0) {
       const message = `no package in ${settings.addonPath} needs a Secret from a Helm release, Flux or Argo CD: run keelson import first, and check --addon-path`;
@@ -46,42 +43,29 @@ export async function importSecrets(
   });
 }
 
-/** A copy has all keys, as other packages may need them. */
-async function ofRelease(listed: ListedRelease, { cluster, existing }: Context): Promise<readonly JsonObject[]> {
-  const found = packageOfRelease(listed, existing);
-  const wanted = (found?.descriptor.spec.valuesFrom ?? []).flatMap(({ kind, name }) => (kind === "Secret" ? name : []));
-  if (found === undefined || wanted.length === 0) return [];
-  const { values } = await readInstalled(listed, cluster);
-  const own = ownSecret(found.name, values.secret);
-  const all = wanted.includes(own.name) ? [objectOf(own)] : [];
-  for (const { source, reference } of values.references)
-    if (source.namespace !== SYSTEM_NAMESPACE && wanted.includes(reference.name)) {
-      const data = mappingAt(await cluster.get({ group: "", kind: "Secret" }, source), "data");
-      all.push({ ...objectOf({ ...own, name: reference.name }), data });
-    }
-  return all;
-}
-
 async function ofUnit(unit: Unit, context: Context): Promise<readonly JsonObject[]> {
   const packages = packagesOfUnit(unit, context.existing);
-  if (packages.length === 0) return [];
-  const inputs = await unit.inputs();
-  const reading = packages.filter((each) => secretOfExisting(each).secretValues !== undefined);
-  const drafts = reading.length === 0 ? [] : (await draftUnit(unit, inputs, context)).packages;
-  const own = reading.flatMap((found) =>
-    drafts
-      .filter(({ suffix }) => suffix === originOf(found)[1])
-      .map((each) => ownSecret(found.name, each.secretValues)),
-  );
-  return [...inputs.copies.filter(({ of, name }) => of !== `${SYSTEM_NAMESPACE}/${name}`), ...own].map(objectOf);
+  const read = packages.flatMap(referencesOf);
+  if (packages.length === 0 || (unit.kind === "Release" && read.length === 0)) return [];
+  const packager = new Packager(unit, await unit.inputs(), context);
+  // Other packages read the copies that a Kustomization's package declares.
+  const isWanted = ({ of, name }: Copy): boolean =>
+    of !== `${SYSTEM_NAMESPACE}/${name}` && (unit.kind !== "Release" || read.some((each) => each.name === name));
+  const copies = packager.inputs.copies.filter(isWanted);
+  for (const found of packages) {
+    const values = await packager.secretValuesOf(found);
+    if (values !== undefined) copies.push(ownSecret(found.name, values));
+  }
+  return copies.map(objectOf);
 }
 
-function objectOf({ kind, name, data }: Copy): JsonObject {
+function objectOf({ kind, name, of, data }: Copy): JsonObject {
+  const isWhole = name === of.replace("/", ".");
   const stored = (text: string): string => (kind === "Secret" ? Buffer.from(text).toString("base64") : text);
   return {
     apiVersion: "v1",
     kind,
-    metadata: { namespace: SYSTEM_NAMESPACE, name },
+    metadata: { namespace: SYSTEM_NAMESPACE, name, ...(isWhole && { annotations: { [COPY_ANNOTATION]: of } }) },
     data: Object.fromEntries([...data].map(([key, text]) => [key, stored(text)])),
   };
 }

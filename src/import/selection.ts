@@ -16,6 +16,7 @@ import { type Context, idOfRelease } from "./entry.ts";
 import { FLUX_CHARTS } from "./flux/own-objects.ts";
 import { readKustomizations } from "./flux/units.ts";
 import { idOf, type ListedRelease, matches, selectReleases } from "./helm/releases.ts";
+import { releaseUnits } from "./helm/units.ts";
 import { PackageNames } from "./names.ts";
 import { reachable } from "./order.ts";
 import { keyOf, type Manager, type Unit } from "./unit.ts";
@@ -30,15 +31,16 @@ export interface ImportOptions {
   readonly chart: string | undefined;
   /** The clone that has the files of Kustomizations and Applications. Default: the current folder. */
   readonly clone?: string | undefined;
+  /** The units in `names` may get Keelson's permissions, even if they have fewer. */
+  readonly grantsPermissions?: boolean;
 }
 
 /** What an import works on. */
 export interface Selected {
   readonly context: Context;
-  readonly releases: readonly ListedRelease[];
-  /** Parents come first. */
+  /** Releases come first, so that they get their own names. Then parents come before their children. */
   readonly units: readonly Unit[];
-  /** Also those that are not selected. */
+  /** Also the Kustomizations and Applications that are not selected. */
   readonly allUnits: readonly Unit[];
   readonly warnings: readonly string[];
 }
@@ -56,6 +58,7 @@ export async function select(
   const { names } = options;
   const { namespace } = settings.kubectl;
   const cluster = new ClusterObjects(given);
+  const clone = new Clone(options.clone ?? ".", settings.addonPath, io);
   const warnings: string[] = [];
   const unlessForbidden = (error: unknown): readonly never[] => {
     if (!isKeelsonError(error, "Forbidden")) throw error;
@@ -63,7 +66,7 @@ export async function select(
     return [];
   };
   const allUnits = parentsFirst([
-    ...(await readKustomizations(cluster).catch(unlessForbidden)),
+    ...(await readKustomizations(cluster, clone).catch(unlessForbidden)),
     ...(await readApplications(cluster).catch(unlessForbidden)),
   ]);
   const unitsNamed = (text: string): readonly Unit[] =>
@@ -85,15 +88,26 @@ export async function select(
   const releases = [...new Map([...named, ...more].map((each) => [idOf(each), each])).values()];
 
   const helm = renderSettings(settings, io);
-  const clone = new Clone(options.clone ?? ".", settings.addonPath, io);
   const idOfManager = (manager: Manager): string => {
     const release = releaseOf.get(keyOf(manager));
     return release === undefined ? keyOf(manager) : idOfRelease(release);
   };
   const search = { ...options, clone, settings: helm, signal, origins: new ChartOrigins(helm, signal) };
   const packageNames = new PackageNames(settings.addonPath, existing);
-  const context = { ...given, cluster, helm, clone, search, idOfManager, names: packageNames };
-  return { context, releases, units, allUnits, warnings };
+  const granted = new Set(
+    options.grantsPermissions === true && names.length > 0 ? [...named.map(idOfRelease), ...tops.map(keyOf)] : [],
+  );
+  const context = { ...given, cluster, helm, clone, search, idOfManager, names: packageNames, granted };
+  // A package that exists may have values that are encrypted for the key of any Kustomization.
+  const sops: Record<string, string> = {};
+  for (const unit of existing.length > 0 && releases.length > 0 ? allUnits : [])
+    Object.assign(sops, (await unit.inputs().catch(unlessUnreadable))?.sops);
+  const ofReleases = await releaseUnits(releases, { ...context, sops });
+  return { context, units: [...ofReleases, ...units], allUnits: [...ofReleases, ...allUnits], warnings };
+}
+
+function unlessUnreadable(error: unknown): undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
 }
 
 /** An uninstalled release has no objects, and the package of a manager would bring it back. */

@@ -1,147 +1,211 @@
-// Prepares the packages of Kustomizations and Applications.
+// Prepares the packages of a unit.
 
 import { join } from "node:path";
-import { previewObjects, previewRender, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
-import { isAborted, isKeelsonError } from "../errors/index.ts";
-import { type KubeObject, type ObjectRef, parseJson, refKey } from "../object/index.ts";
-import { DESCRIPTOR_FILE, type FoundPackage, type ValidPackage } from "../source/index.ts";
-import { Elsewhere } from "./clone.ts";
-import { filesOf, IMPORTED_ANNOTATION, ownSecret } from "./draft-files.ts";
-import { type Context, type Entry, failed, inNamespace, planPackage, secretOfExisting } from "./entry.ts";
-import { firstOf } from "./first-of.ts";
+import { previewRender } from "../controllers/addon/index.ts";
+import { isAborted, isKeelsonError, KeelsonError } from "../errors/index.ts";
+import { contentDigest } from "../manifest/index.ts";
+import { type JsonObject, listSome, refKey } from "../object/index.ts";
+import { type FoundPackage, isSharedPath, type ValidPackage } from "../source/index.ts";
+import { Elsewhere, InSubmodule } from "./clone.ts";
+import { filesOf, ownSecret } from "./draft-files.ts";
+import { type Context, type Entry, failed, planPackage, secretOfExisting } from "./entry.ts";
+import { idOf } from "./helm/releases.ts";
 import { DRAFT_FOLDER, type PackagePlace, withoutDraftFolder, withPackage } from "./open-package.ts";
-import type { ImportedUnit } from "./report.ts";
-import { type Draft, type Drafted, keyOf, type Manager, type Unit, type UnitInputs } from "./unit.ts";
+import type { Imported } from "./report.ts";
+import {
+  type Compared,
+  type Draft,
+  type Drafted,
+  keyOf,
+  type Manager,
+  type Rendered,
+  type Requirement,
+  type Unit,
+  type UnitInputs,
+} from "./unit.ts";
 
-/** How one package compares with the cluster. */
-interface Compared extends Pick<Entry, "differences" | "managers" | "unready"> {
-  readonly objects: readonly KubeObject[];
-  /** Undefined if the package cannot be rendered. */
-  readonly refs: readonly ObjectRef[] | undefined;
-}
-
-type Packaged = Compared & Pick<Entry, "packages"> & Pick<ImportedUnit, "secretValues"> & Pick<Drafted, "notes">;
+type Packaged = Compared & Pick<Entry, "packages"> & Pick<Imported, "secretValues">;
 
 /** The packages that an earlier import has written for a unit. */
-export function packagesOfUnit(unit: Manager, packages: readonly FoundPackage[]): readonly ValidPackage[] {
-  return packages.flatMap((each) => (each.kind === "valid" && originOf(each)[0] === keyOf(unit) ? each : []));
-}
-
-/** The unit that a package was written for, and the suffix of its draft. */
-export function originOf({ descriptor }: ValidPackage): readonly [key: string, suffix: string | undefined] {
-  const [key = "", suffix] = (descriptor.metadata.annotations?.[IMPORTED_ANNOTATION] ?? "").split("#");
-  return [key, suffix];
-}
-
-/** Builds the packages of a unit, without names. */
-export function draftUnit(unit: Unit, inputs: UnitInputs, context: Context): Promise<Drafted> {
-  const { client, signal, helm, clone, cluster, search } = context;
-  const render = async (draft: Draft): ReturnType<typeof previewRender> => {
-    const opening = { ...context, inputs: withOwnSecret(inputs, "draft", draft) };
-    return withPackage(filesOf(draft, { name: "draft" }), opening, (found) =>
-      previewRender(found, { client, signal, settings: helm }),
-    );
-  };
-  const folder = join(context.settings.addonPath, DRAFT_FOLDER);
-  return unit.draft({ client, signal, settings: helm, origins: search.origins, folder, clone, cluster, render });
+export function packagesOfUnit({ packaging }: Unit, packages: readonly FoundPackage[]): readonly ValidPackage[] {
+  return packages.flatMap((each) => (each.kind === "valid" && packaging.owns(each) ? each : []));
 }
 
 /** Compares a unit's packages with the cluster. They are built if the directory has none. Writes nothing. */
-export async function prepareUnit(unit: Unit, context: Context): Promise<Entry<ImportedUnit>> {
-  const { kind, namespace, name } = unit;
+export async function prepareUnit(unit: Unit, context: Context): Promise<Entry> {
+  const { kind, namespace, name, details } = unit;
   const id = keyOf(unit);
+  const named = kind === "Release" ? { name, namespace } : { kind, namespace, name };
   try {
-    const inputs = await unit.inputs();
+    const limit = await unit.check();
     const existing = packagesOfUnit(unit, context.existing);
-    const drafted = existing.length > 0 ? { packages: [], notes: [] } : await draftUnit(unit, inputs, context);
+    // A package that exists was accepted when it was written.
+    if (limit !== undefined && existing.length === 0) requireGrant(unit, limit, context);
+    const packager = new Packager(unit, await unit.inputs(), context);
+    const drafted: Drafted = existing.length > 0 ? { packages: [], notes: [] } : await packager.draft();
     const parts: Packaged[] = [];
-    for (const found of existing) parts.push(await asItIs(found, { unit, inputs }, context));
-    for (const draft of drafted.packages) parts.push(await fromDraft(draft, { unit, inputs }, context));
-    const notes = [...drafted.notes, ...parts.flatMap((each) => each.notes), ...leftBehind(unit, parts, context)];
+    for (const found of existing) parts.push(await packager.asItIs(found));
+    for (const draft of drafted.packages) parts.push(await packager.fromDraft(draft));
+    const warnings = [
+      ...(limit === undefined ? [] : [`it ${limit}, and now gets all of Keelson's permissions`]),
+      ...drafted.notes,
+      ...parts.flatMap((each) => each.notes ?? []),
+      ...leftBehind(unit, parts, context),
+    ];
     const { secretValues } = parts.find((each) => each.secretValues !== undefined) ?? {};
-    const copies = (parts.length === 0 ? [] : inputs.copies).map((copy) => ({
+    const copies = (parts.length === 0 ? [] : packager.inputs.copies).map((copy) => ({
       name: copy.name,
       of: copy.of,
       ...(copy.kind === "ConfigMap" && { kind: copy.kind }),
     }));
     const row = {
-      ...{ kind, namespace, name, warnings: notes },
+      ...{ ...named, ...details, warnings },
       ...(existing.length > 0 && { existed: true }),
       ...(secretValues && { secretValues }),
       ...(copies.length > 0 && { copies }),
     };
-    const declares = (child: Manager): string =>
-      `moves only together with ${keyOf(child)}, which it declares and nothing else would update`;
+    const declares = (manager: Manager): Requirement => ({
+      manager,
+      why: `moves only together with ${keyOf(manager)}, which it declares and nothing else would update`,
+    });
     return {
-      id,
-      row,
+      ...{ id, row, requires: [...unit.requires, ...unit.children.map(declares)] },
       packages: parts.flatMap((each) => each.packages),
-      differences: parts.flatMap((each) => each.differences),
+      differences: [...(drafted.differences ?? []), ...parts.flatMap((each) => each.differences)],
       managers: parts.flatMap((each) => each.managers),
       unready: parts.flatMap((each) => each.unready ?? []),
-      linked: new Map([
-        ...(unit.runs ?? []).map(
-          (each) => [keyOf(each), `installs Argo CD, which ${keyOf(each)} still needs`] as const,
-        ),
-        ...unit.children.map((child) => [context.idOfManager(child), declares(child)] as const),
-      ]),
     };
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
-    const row = { kind, namespace, name, ...(error instanceof Elsewhere && { isElsewhere: true }) };
-    return failed<ImportedUnit>(id, row, withoutDraftFolder(error.message));
+    const row = {
+      ...named,
+      ...(details?.chart && { chart: details.chart }),
+      ...(error instanceof Elsewhere && { isElsewhere: true }),
+    };
+    return failed(id, row, withoutDraftFolder(error.message));
   }
 }
 
-interface Owner {
-  readonly unit: Unit;
-  readonly inputs: UnitInputs;
-}
-
-async function asItIs(found: ValidPackage, { unit, inputs }: Owner, context: Context): Promise<Packaged> {
-  const { name, folder } = found;
-  const secret = secretOfExisting(found);
-  const drafted = secret.secretValues && (await draftUnit(unit, inputs, context));
-  const draft = drafted?.packages.find(({ suffix }) => suffix === originOf(found)[1]);
-  const compared = await compare(folder, withOwnSecret(inputs, name, draft), context);
-  return { ...compared, ...secret, packages: [{ name, objects: compared.objects }], notes: [] };
-}
-
-async function fromDraft(draft: Draft, { unit, inputs }: Owner, context: Context): Promise<Packaged> {
-  const { suffix } = draft;
-  const own = suffix === undefined ? unit.name : `${unit.name}-${suffix}`;
-  const name = context.names.take([own, `${own}-resources`, `${unit.namespace}-${own}-resources`], DESCRIPTOR_FILE);
-  const origin = suffix === undefined ? keyOf(unit) : `${keyOf(unit)}#${suffix}`;
-  const marked = { ...draft, annotations: { ...draft.annotations, [IMPORTED_ANNOTATION]: origin } };
-  const compared = await compare(filesOf(marked, { name }), withOwnSecret(inputs, name, draft), context);
-  const { planned, ...rest } = await planPackage(
-    marked,
-    { name, objects: compared.objects, mayEncrypt: true },
-    context,
+function requireGrant(unit: Unit, limit: string, { granted }: Context): void {
+  if (granted.has(keyOf(unit))) return;
+  const name = unit.kind === "Release" ? idOf(unit) : `${unit.kind.toLowerCase()}/${idOf(unit)}`;
+  throw new KeelsonError(
+    "Refused",
+    `it ${limit}, but its package would be applied with all of Keelson's permissions. If everyone who can change its files may have those, run keelson import ${name} --grant-permissions`,
   );
-  return { ...compared, ...rest, packages: [planned] };
 }
 
-function withOwnSecret(inputs: UnitInputs, name: string, draft: Draft | undefined): UnitInputs {
-  return draft === undefined ? inputs : { ...inputs, copies: [...inputs.copies, ownSecret(name, draft.secretValues)] };
-}
+/** Builds, names and compares the packages of one unit. */
+export class Packager {
+  readonly inputs: UnitInputs;
+  readonly #unit: Unit;
+  readonly #context: Context;
+  readonly #names: Map<string | undefined, string> = new Map();
+  /** A unit may compare drafts to choose one, and each comparison renders several times. */
+  readonly #compared: Map<string, Compared> = new Map();
 
-async function compare(place: PackagePlace, inputs: UnitInputs, context: Context): Promise<Compared> {
-  // A package may declare the copy of a manager's variables, which the printed steps create first.
-  const isExpected = ({ group, kind, namespace }: ObjectRef): boolean =>
-    group === "" && namespace === SYSTEM_NAMESPACE && (kind === "ConfigMap" || kind === "Secret");
-  try {
-    return await withPackage(place, { ...context, inputs }, async (found) => {
-      const previewing = { ...context, settings: context.helm };
-      const { render, reasons, ...compared } = await previewObjects(found, isExpected, previewing);
-      const trees = render.objects.map(({ body }) => parseJson(body) as KubeObject);
-      return { objects: inNamespace(trees, found.descriptor.metadata.namespace), ...compared, differences: reasons };
-    });
-  } catch (error) {
-    if (!isKeelsonError(error) || isAborted(error)) throw error;
-    const differences = [`cannot be compared with the package: ${withoutDraftFolder(error.message)}`];
-    return { objects: [], refs: undefined, differences, managers: [] };
+  constructor(unit: Unit, inputs: UnitInputs, context: Context) {
+    this.inputs = inputs;
+    this.#unit = unit;
+    this.#context = context;
   }
+
+  /** Builds the unit's packages, without names. */
+  draft(): Promise<Drafted> {
+    const { client, signal, helm, clone, cluster, search, settings } = this.#context;
+    return this.#unit.draft({
+      ...{ client, signal, settings: helm, origins: search.origins, clone, cluster },
+      folder: join(settings.addonPath, DRAFT_FOLDER),
+      folderOf: (suffix) => join(settings.addonPath, this.#nameOf(suffix)),
+      render: (draft) => this.#render(draft),
+      compare: (draft) => this.#compareDraft(draft),
+    });
+  }
+
+  /** The values for the Secret of a package that exists; undefined if it reads none. */
+  async secretValuesOf(found: ValidPackage): Promise<JsonObject | undefined> {
+    if (secretOfExisting(found).secretValues === undefined) return undefined;
+    return this.#unit.packaging.secretValuesOf(found, () => this.draft());
+  }
+
+  async asItIs(found: ValidPackage): Promise<Packaged> {
+    const { name, folder } = found;
+    const compared = await this.#compare(folder, { name, secretValues: await this.secretValuesOf(found) });
+    return { ...compared, ...secretOfExisting(found), packages: [{ name, objects: compared.objects }] };
+  }
+
+  async fromDraft(draft: Draft): Promise<Packaged> {
+    const name = this.#nameOf(draft.suffix);
+    const compared = await this.#compareDraft(draft);
+    const annotations = { ...draft.annotations, ...this.#unit.packaging.annotationsOf(draft.suffix) };
+    const { planned, notes, ...rest } = await planPackage(
+      { ...draft, annotations },
+      { name, objects: compared.objects },
+      this.#context,
+    );
+    return { ...compared, ...rest, notes: [...(compared.notes ?? []), ...notes], packages: [planned] };
+  }
+
+  #nameOf(suffix: string | undefined): string {
+    const name = this.#names.get(suffix) ?? this.#context.names.take(...this.#unit.packaging.namesOf(suffix));
+    this.#names.set(suffix, name);
+    return name;
+  }
+
+  #render(draft: Draft): Promise<Rendered> {
+    const { client, signal, helm } = this.#context;
+    return this.#open(filesOf(draft, { name: "draft" }), { ...draft, name: "draft" }, (found) => {
+      this.#requireNoSubmodule(found);
+      return previewRender(found, { client, signal, settings: helm });
+    });
+  }
+
+  #requireNoSubmodule({ folder, tree }: ValidPackage): void {
+    const { clone, settings } = this.#context;
+    for (const path of [...(tree?.keys() ?? [])].filter(isSharedPath)) {
+      const submodule = clone.submoduleOf(join(settings.addonPath, folder, path));
+      if (submodule !== undefined) throw new InSubmodule(submodule);
+    }
+  }
+
+  async #compareDraft(draft: Draft): Promise<Compared> {
+    const name = this.#nameOf(draft.suffix);
+    const files = filesOf(draft, { name });
+    const key = files.map(({ bytes }) => contentDigest(bytes)).join();
+    const compared = this.#compared.get(key) ?? (await this.#compare(files, { ...draft, name }));
+    this.#compared.set(key, compared);
+    return compared;
+  }
+
+  async #compare(place: PackagePlace, own: OwnSecret): Promise<Compared> {
+    const previewing = { ...this.#context, settings: this.#context.helm };
+    try {
+      return await this.#open(place, own, (found) => this.#unit.packaging.compare(found, previewing));
+    } catch (error) {
+      if (!isKeelsonError(error) || isAborted(error)) throw error;
+      return {
+        objects: [],
+        differences: [`cannot be compared with the package: ${withoutDraftFolder(error.message)}`],
+        managers: [],
+      };
+    }
+  }
+
+  /** The Secrets do not exist yet, and the user may lack the key to an encrypted file. So all secret values come from memory. */
+  #open<T>(
+    place: PackagePlace,
+    { name, secretValues }: OwnSecret,
+    use: (found: ValidPackage) => Promise<T>,
+  ): Promise<T> {
+    const copies = [...this.inputs.copies, ownSecret(name, secretValues)];
+    return withPackage(place, { ...this.#context, inputs: { ...this.inputs, copies } }, use);
+  }
+}
+
+interface OwnSecret {
+  /** The package's name. */
+  readonly name: string;
+  readonly secretValues?: JsonObject | undefined;
 }
 
 /**
@@ -157,6 +221,9 @@ function leftBehind({ inventory }: Unit, parts: readonly Packaged[], { clone }: 
   const isNew = parts.every(({ packages }) => packages.every(({ files }) => files !== undefined));
   if (isNew && left.length === inventory.length)
     throw new Elsewhere(`the files in ${clone.folder} have none of the objects that it runs`);
-  const shown = firstOf(left.map(({ kind, name }) => `${kind} ${name}`));
+  const shown = listSome(
+    left.map(({ kind, name }) => `${kind} ${name}`),
+    5,
+  );
   return [`these objects are not in its files, so they will stay without a manager: ${shown}`];
 }

@@ -242,14 +242,15 @@ describeWithControlPlane("keelson import", (plane) => {
     const { code, out } = await run();
 
     expect([code, leaks()], out).toEqual([0, []]);
-    expect(yaml("app/values.yaml")).toEqual({ c: "open", list: [{ n: "x" }] });
+    expect(yaml("app/keelson.yaml").spec.values).toEqual({ b: "inline", list: [{ n: "x" }] });
     expect(yaml(`${short}/defaults.yaml`)).toEqual({ size: "large", extra: null });
     const { metadata, spec } = yaml("app/keelson.yaml");
     expect(metadata.annotations["keelson.dev/after"]).toBe(short);
-    expect(spec).toMatchObject({ values: { b: "inline" }, images: kustomize.images, patches: [{ patch }, {}] });
+    expect(spec).toMatchObject({ images: kustomize.images, patches: [{ patch }, {}] });
     expect(spec.valuesFrom).toEqual([
       { kind: "Secret", name: "flux.v", valuesKey: "values.yaml" },
       { kind: "Secret", name: "flux.v", valuesKey: "one", targetPath: "list[0].v" },
+      { kind: "ConfigMap", name: "flux.v", valuesKey: "values.yaml" },
       { kind: "Secret", name: "app-secret-values" },
     ]);
     expect(out).not.toContain("next upgrade");
@@ -409,11 +410,7 @@ describeWithControlPlane("keelson import", (plane) => {
     const schema = JSON.stringify({ properties: { size: { type: "integer" } } });
     const chart = { ...CHART, ...chartOf(template.join("")), "chart/values.schema.json": schema };
     await install("web", {}, { chart, flags: ["--skip-schema-validation"] });
-    await put(
-      "HelmRelease",
-      { name: "web" },
-      { spec: { serviceAccountName: "tenant", install: { disableSchemaValidation: true } } },
-    );
+    await put("HelmRelease", { name: "web" }, { spec: { install: { disableSchemaValidation: true } } });
     const failing = chartOf(
       `${configMap("once")}{{ if .Release.IsUpgrade }}{{ fail "pass the old password" }}{{ end }}`,
     );
@@ -432,7 +429,6 @@ describeWithControlPlane("keelson import", (plane) => {
     );
     expect(out).toMatch(/once: its next upgrade would fail: .*pass the old password/);
     expect(out).toMatch(/text: its next upgrade changes only the newlines .*: ConfigMap text: data.v\n/);
-    expect(out).toMatch(/web: serviceAccountName tenant does not carry over: .* Keelson's own permissions/);
     expect(yaml("web/keelson.yaml").spec.schemaValidation).toBe("Skip");
   });
 

@@ -1,11 +1,8 @@
-import { UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
-import { type Imported, type ImportReport, moves } from "../../import/index.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
+import { type Imported, type ImportReport, type Step, stepsOf } from "../../import/index.ts";
+import { shellLine } from "../../log/index.ts";
+import { listSome } from "../../object/index.ts";
 import { countOf, formatTable, formatTitledTable, joinSections, type PaintedCell } from "../terminal/table.ts";
 import { clusterRows } from "./cluster.ts";
-import { argoSteps } from "./import-argo.ts";
-import { fluxSteps } from "./import-flux.ts";
-import { named, type Step } from "./import-steps.ts";
 import type { Paint } from "./report.ts";
 
 const MAX_SHOWN = 6;
@@ -70,12 +67,7 @@ function warningsOf({ releases, units = [], warnings = [] }: ImportReport): read
   const names = new Map<string, readonly string[]>();
   for (const each of [...releases, ...units])
     for (const text of each.warnings ?? []) names.set(text, [...(names.get(text) ?? []), ...packagesOf(each)]);
-  return [...[...names].map(([text, own]) => `${firstOf(own)}: ${text}`), ...warnings];
-}
-
-function firstOf(items: readonly string[]): string {
-  const more = items.length - MAX_SHOWN;
-  return [...items.slice(0, MAX_SHOWN), ...(more > 0 ? [`${more} more`] : [])].join(", ");
+  return [...[...names].map(([text, own]) => `${listSome(own, MAX_SHOWN)}: ${text}`), ...warnings];
 }
 
 function formatSecrets(packaged: readonly Imported[]): string {
@@ -89,72 +81,25 @@ function formatSecrets(packaged: readonly Imported[]): string {
   const own = packaged.flatMap((each) => {
     const { paths = [], file, secret } = each.secretValues ?? {};
     const place = file === undefined ? `Secret keelson-system/${secret}` : `${file} (encrypted)`;
-    return paths.length === 0 ? [] : [[firstOf(packagesOf(each)), place, firstOf(paths)]];
+    return paths.length === 0 ? [] : [[listSome(packagesOf(each), MAX_SHOWN), place, listSome(paths, MAX_SHOWN)]];
   });
-  const rows = [...[...readers].map(([place, { of, names }]) => [firstOf(names), place, of]), ...own];
+  const rows = [...[...readers].map(([place, { of, names }]) => [listSome(names, MAX_SHOWN), place, of]), ...own];
   const table = formatTitledTable("Secret values:", ["PACKAGE", "KEPT IN", "VALUES"], rows);
   return `${table}The search for secret values is not complete: read the new files before you commit them.\n`;
 }
 
-function stepsOf(report: ImportReport): readonly Step[] {
-  const { releases, units = [], path, hasOverrides, clone } = report;
-  const folder = shellQuote(path);
-  const all = [...releases, ...units];
-  const needsSecrets = all.some(
-    ({ secretValues, copies = [] }) =>
-      secretValues?.secret !== undefined || copies.some(({ name, of }) => of !== `keelson-system/${name}`),
-  );
-  const readsClone = clone !== undefined && units.some(({ secretValues }) => secretValues?.secret !== undefined);
-  const places = `--addon-path ${folder}${readsClone ? ` --clone ${shellQuote(clone)}` : ""}`;
-  const differing = all.filter(({ outcome }) => outcome === "differs").flatMap(packagesOf);
-  const moving = releases.filter(moves);
-  const k3s = moving.flatMap(({ controller }) => (controller?.kind === "HelmChart" ? controller : []));
-  const managers = [fluxSteps(report), argoSteps(report)];
-  const steps: readonly Step[] = [
-    [
-      "Create the Secrets and ConfigMaps in keelson-system. This shows no value:",
-      needsSecrets ? [`keelson import --secrets ${places} | kubectl apply --server-side -f -`] : [],
-    ],
-    [
-      differing.length > 0
-        ? `Correct or remove the packages that differ (${firstOf(differing)}), and run keelson import again for their steps. The steps below leave their objects alone. To see what each needs:`
-        : "Check the effect of the directory's overrides, which were not compared with the cluster:",
-      differing.length > 0 || (hasOverrides && all.some(moves)) ? [`keelson plan ${folder}`] : [],
-    ],
-    ...managers.flatMap(({ stop }) => stop),
-    [
-      "Make k3s or RKE2 leave the HelmCharts alone, and never delete them: one that returns without the annotation installs over the package. If a HelmChart comes from a FILE in /var/lib/rancher/k3s/server/manifests or /var/lib/rancher/rke2/server/manifests, also put an empty FILE.skip beside it on every server.",
-      k3s.map((each) => `kubectl annotate helmchart.helm.cattle.io ${named(each)} ${UNMANAGE_FLAGS}`),
-    ],
-    [
-      "Allow the take-over, for one hour. If a release has changed since this import, that accepts an upgrade:",
-      moving
-        .filter(({ needsAdopt }) => needsAdopt)
-        .flatMap((each) =>
-          packagesOf(each).map(
-            (name) => `keelson adopt helm/${name} ${name === each.name ? "" : `${folder} `}-n ${each.namespace}`,
-          ),
-        ),
-    ],
-    [
-      "Commit the directory and let a daemon read it, or apply it once:",
-      all.some(({ outcome }) => outcome === "takes-over") ? [`keelson apply ${folder}`] : [],
-    ],
-    [
-      "Delete Helm's record of the releases that need no package. Unlike helm uninstall, this deletes none of their objects:",
-      moving.flatMap(({ name, storage }) =>
-        storage === undefined ? [] : `kubectl delete secret -n ${storage} -l owner=helm,name=${name}`,
-      ),
-    ],
-    ...managers.flatMap(({ cleanUp }) => cleanUp),
-  ];
-  return steps.filter(([, commands]) => commands.length > 0);
-}
-
 function formatSteps(steps: readonly Step[]): string {
-  const lines = steps.flatMap(([text, commands], at) => [
-    `  ${at + 1}. ${text}`,
-    ...commands.map((each) => `       ${each}`),
+  const lines = steps.flatMap(({ reason, commands }, at) => [
+    `  ${at + 1}. ${reason}`,
+    ...commands.map((each) => `       ${formatCommand(each)}`),
   ]);
   return steps.length === 0 ? "" : `Next, in this order:\n${lines.join("\n")}\n`;
+}
+
+function formatCommand({ args, input, onlyIf, exports }: Step["commands"][number]): string {
+  const line = [input, args].flatMap((each) => (each === undefined ? [] : shellLine(each))).join(" | ");
+  if (exports !== undefined) return `export ${exports}="$(${line})"`;
+  return onlyIf === undefined
+    ? line
+    : `${shellLine(onlyIf.args)} | ${shellLine(["grep", "-qx", onlyIf.prints])} && ${line}`;
 }

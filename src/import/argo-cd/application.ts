@@ -100,7 +100,7 @@ function hydrated(object: KubeObject): JsonObject | undefined {
   const hydrator = valueAt(object, "spec.sourceHydrator");
   if (!hydrator) return undefined;
   return {
-    repoURL: textAt(hydrator, "drySource.repoURL"),
+    repoURL: textAt(hydrator, "syncSource.repoURL") || textAt(hydrator, "drySource.repoURL"),
     path: textAt(hydrator, "syncSource.path"),
     targetRevision: textAt(hydrator, "syncSource.targetBranch"),
   };

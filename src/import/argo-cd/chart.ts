@@ -13,13 +13,14 @@ import {
   placeChart,
 } from "../../operations/index.ts";
 import { readChartArchive, wholeNumbersIn } from "../../render/index.ts";
+import { withSubcharts } from "../../source/index.ts";
 import { listAt, mappingAt, textAt } from "../declaration.ts";
 import type { Draft } from "../unit.ts";
-import { parseValues } from "../values-text.ts";
+import { parseDocuments, parseValues } from "../values-text.ts";
 import type { Source } from "./application.ts";
 import { type Layer, type Parameter, valuesOf } from "./chart-values.ts";
 import { splitSecrets } from "./secret-values.ts";
-import { type Building, type Built, expanded, type Folder } from "./source.ts";
+import { type Building, type Built, expanded, type Folder, publicTestOf } from "./source.ts";
 import { filesOf, filesOfArchive, type Start, ValueFiles } from "./value-files.ts";
 
 /** A chart in the package. */
@@ -42,6 +43,11 @@ export function isRemoteChart({ spec, detected }: Source): boolean {
 export async function buildChart(building: Building, folder: Folder | undefined): Promise<Built> {
   const { application, source } = building;
   const helm = mappingAt(source.spec, "helm");
+  if (!["", application.destination].includes(textAt(helm, "namespace")))
+    throw new KeelsonError(
+      "Refused",
+      "its helm.namespace differs from its destination, and a package has one namespace for both: remove helm.namespace, or make the two equal",
+    );
   const chart = folder === undefined ? await download(building) : await copy(folder);
   const reader = new ValueFiles(building, chart.start);
   const named = await reader.all();
@@ -49,13 +55,14 @@ export async function buildChart(building: Building, folder: Folder | undefined)
   const draftOf = (own: readonly Layer[], secretValues: JsonObject): Draft => {
     const secretPaths = wholeNumbersIn(secretValues).map(({ path }) => path);
     return {
-      namespace: textAt(helm, "namespace") || application.destination,
+      namespace: application.destination,
       annotations: { [ORIGIN_ANNOTATION]: chart.origin },
       spec: {
         chart: chart.path,
         releaseName: textAt(helm, "releaseName") || application.name,
         valuesFiles: layers.map(({ path }) => path),
         integers: integers.filter((path) => !secretPaths.includes(path)),
+        renderAs: "ArgoCD",
         ...(helm.skipCrds === true && { crds: "Skip" }),
         ...(helm.skipSchemaValidation === true && { schemaValidation: "Skip" }),
       },
@@ -65,7 +72,20 @@ export async function buildChart(building: Building, folder: Folder | undefined)
   };
   const isPublished = folder?.placing.copies !== true && !reader.hasForeign;
   const files = { chart, named, layers, isPublished };
-  const split: Built["withoutSecrets"] = (manifests) => splitSecrets(files, { manifests, draftOf }, building.tools);
+  const split: Built["withoutSecrets"] = async (manifests, spec) => {
+    const inChart = chart.files.flatMap(({ path, bytes }) =>
+      path.endsWith(".tgz") ? [...withSubcharts(readChartArchive(bytes, path)).values()] : [],
+    );
+    const isPublic = await publicTestOf(building, {
+      files: inChart.map((bytes) => Buffer.from(bytes).toString()),
+      objects: manifests.flatMap(parseDocuments),
+    });
+    const withSpec: typeof draftOf = (own, secretValues) => {
+      const draft = draftOf(own, secretValues);
+      return { ...draft, spec: { ...draft.spec, ...spec } };
+    };
+    return splitSecrets(files, { manifests, isPublic, draftOf: withSpec }, building.tools);
+  };
   const copied =
     layers.length > 1 ? ["its values files are copied to values/: edits of the originals no longer count"] : [];
   return { draft: draftOf(layers, {}), withoutSecrets: split, notes: [...chart.notes, ...reader.notes, ...copied] };

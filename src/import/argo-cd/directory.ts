@@ -1,25 +1,26 @@
 // Builds the package of a source that is a directory of manifests.
 
-import { readdirSync } from "node:fs";
-import { join, posix } from "node:path";
+import { dirname, join } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { lineAt, readDocuments } from "../../manifest/index.ts";
-import { compareText, isJsonObject, type KubeObject, refKey } from "../../object/index.ts";
+import { isJsonObject, type JsonObject, type KubeObject, refKey } from "../../object/index.ts";
 import { Placement, placeResources } from "../../operations/index.ts";
-import { mappingAt, textAt, valueAt } from "../declaration.ts";
+import type { PlainFolder } from "../../source/index.ts";
+import { realPathOf } from "../clone.ts";
+import { mappingAt, textAt } from "../declaration.ts";
 import { valuesFile } from "../draft-files.ts";
+import { withoutEmpty } from "../flux/edits.ts";
+import { followingFields, listFolder } from "../plain-folder.ts";
 import { formatValues } from "../values-text.ts";
-import { globOf } from "./glob.ts";
 import { describeHooks, hooksOutsideSync } from "./left-out.ts";
 import { labelled } from "./own-objects.ts";
 import type { Building, Built, Folder } from "./source.ts";
 
-const SKIP_MARKER = "+argocd:skip-file-rendering";
-
-/** Lists the files that Argo CD reads in a kustomization, so that they stay where they are. */
+/** The package's kustomization follows the folder, so that its files stay where they are. */
 export async function buildDirectory({ application, source }: Building, folder: Folder): Promise<Built> {
   const { root, placing } = folder;
-  const paths = filesIn(folder, mappingAt(source.spec, "directory"));
+  const listed = listFolder(plainFolderOf(folder, source.spec.directory), root, realPathOf(dirname(placing.folder)));
+  const paths = listed.resources;
   const jsonnet = paths.find((path) => path.endsWith(".jsonnet"));
   if (jsonnet !== undefined)
     throw new KeelsonError(
@@ -52,32 +53,24 @@ export async function buildDirectory({ application, source }: Building, folder: 
   });
   const files = [...placed.files, ...[...parts.files].map(([path, bytes]) => ({ path, bytes }))];
   const namespace = application.destination;
+  const byPath = new Map(used.map(({ path }, at) => [path, resources[at]]));
+  const fields = (): JsonObject =>
+    withoutEmpty(followingFields(listed, byPath, { root, packageFolder: placing.folder }));
   const draft = placing.copies
     ? { namespace, spec: { manifests: resources }, files }
-    : { namespace, spec: { kustomize: "." }, files: [...files, valuesFile("kustomization.yaml", { resources })] };
+    : { namespace, spec: { kustomize: "." }, files: [...files, valuesFile("kustomization.yaml", fields())] };
   return { draft, notes: [...describeHooks(hooks), ...placed.notes, ...parts.notes] };
 }
 
-/** Like Argo CD, follows links to files, but not to folders. */
-function filesIn({ root, path, placing }: Folder, options: unknown): readonly string[] {
-  const [include, exclude] = ["include", "exclude"].map((field) =>
-    textAt(options, field) === "" ? undefined : globOf(textAt(options, field), "directory"),
-  );
-  const addons = posix.dirname(new Placement(placing).folder);
-  const below = (inner: string): readonly string[] =>
-    readdirSync(join(root.top, path, inner), { withFileTypes: true })
-      .sort((a, b) => compareText(a.name, b.name))
-      .flatMap((entry) => {
-        const name = posix.join(inner, entry.name);
-        if (!entry.isDirectory()) return name;
-        // The add-on directory has the packages of an earlier import.
-        const isSkipped = entry.name === ".git" || join(root.top, path, name) === addons;
-        return valueAt(options, "recurse") === true && !isSkipped ? below(name) : [];
-      });
-  return below("")
-    .filter((name) => /\.(?:ya?ml|json|jsonnet)$/.test(name) && include?.test(name) !== false && !exclude?.test(name))
-    .map((name) => posix.join(path, name))
-    .filter((file) => root.has(file) && !root.read(file).includes(SKIP_MARKER));
+function plainFolderOf({ path }: Folder, options: unknown): PlainFolder {
+  const [include, exclude] = ["include", "exclude"].map((field) => textAt(options, field) || undefined);
+  return {
+    path,
+    readAs: "ArgoCD",
+    recurse: isJsonObject(options) ? options.recurse === true : undefined,
+    include,
+    exclude,
+  };
 }
 
 /** Argo CD ignores a file that does not begin with a manifest, unless its text looks like one. */

@@ -1,21 +1,24 @@
 // Builds the packages of an Application: one for each source that has objects.
 
 import { posix } from "node:path";
-import { KeelsonError } from "../../errors/index.ts";
+import { isAborted, KeelsonError } from "../../errors/index.ts";
 import type { ManifestObject } from "../../manifest/index.ts";
-import { isJsonObject, type KubeObject, parseJson, refKey } from "../../object/index.ts";
-import { textAt } from "../declaration.ts";
-import type { Draft, Drafted, DraftTools } from "../unit.ts";
+import { isJsonObject, type JsonObject, type KubeObject, parseJson, refKey } from "../../object/index.ts";
+import { listAt, textAt } from "../declaration.ts";
+import type { Draft, Drafted, DraftTools, Rendered } from "../unit.ts";
+import { hasSchema, SKIPS_SCHEMA } from "../values-schema.ts";
 import type { Application, Source } from "./application.ts";
 import { buildChart, isRemoteChart } from "./chart.ts";
 import { buildDirectory } from "./directory.ts";
 import type { Family } from "./family.ts";
+import { ignoredFieldPatches } from "./ignore-differences.ts";
 import { buildKustomization } from "./kustomization.ts";
 import { describeHooks, describeOwn, HOOK, hooksOutsideSync } from "./left-out.ts";
 import { deletionOf, deletionsOf, type Labelled, labelled, ownAmong } from "./own-objects.ts";
 import { requirePlainPlugin } from "./plugin.ts";
 import { namespaceDraft, notesOnPolicy, prunePatches, removalAnnotations } from "./policy.ts";
 import { hasNamespace } from "./reading.ts";
+import { exclusionsOf, readSettings } from "./settings.ts";
 import { type Building, type Built, folderOf, notesOnSource, typeOf, withOverrides } from "./source.ts";
 
 /** A rendered object. It has a namespace only if its kind does. */
@@ -82,11 +85,13 @@ async function partOf(building: Building, later: readonly Placed[]): Promise<Par
   const { application, tools } = building;
   const built = await build(building);
   if (built.draft === undefined) return { draft: undefined, objects: [], notes: built.notes };
-  const { objects, hooks } = await tools.render(built.draft);
+  const { objects, hooks, spec } = await rendered(built.draft, building);
   const all: Placed[] = [];
   for (const each of [...objects, ...hooks]) all.push(await placed(each, hooks.includes(each), building));
   const own = ownAmong(all, application.home);
-  const users = all.filter((each) => !own.includes(each));
+  const settings = await readSettings(application, tools.cluster);
+  const excluded = exclusionsOf(settings, application, all);
+  const users = all.filter((each) => !own.includes(each) && !excluded.has(each));
   const treesOf = (isHook: boolean): readonly KubeObject[] =>
     users.filter(({ isHelmHook }) => isHelmHook === isHook).map(({ tree }) => tree);
   const outside = hooksOutsideSync(treesOf(false), treesOf(true));
@@ -98,7 +103,7 @@ async function partOf(building: Building, later: readonly Placed[]): Promise<Par
   if (kept.length === 0) return { draft: undefined, objects: [], notes: leftOut };
 
   const manifests = [...objects, ...hooks].map(({ body }) => body);
-  const { draft, notes } = (await built.withoutSecrets?.(manifests)) ?? { draft: built.draft, notes: [] };
+  const { draft, notes } = (await built.withoutSecrets?.(manifests, spec)) ?? { draft: built.draft, notes: [] };
   const namespace = draft.spec.chart === undefined ? namespaceFor(kept, application) : draft.namespace;
   // A patch sees the package's namespace in each object that has none.
   const asWritten = (each: Placed): Labelled => ({
@@ -109,14 +114,37 @@ async function partOf(building: Building, later: readonly Placed[]): Promise<Par
     ...deletionsOf(own.map(asWritten)),
     ...unused.map((each) => deletionOf(asWritten(each), HOOK)),
     ...shadowed.map((each) => deletionOf(asWritten(each))),
+    ...excluded.patches,
+    ...(await ignoredFieldPatches(application, kept, { settings, cluster: tools.cluster })),
     ...prunePatches(application, hooks.length > 0),
   ];
   const annotations = { ...draft.annotations, ...removalAnnotations(application) };
   return {
-    draft: { ...draft, namespace, annotations, spec: { ...draft.spec, patches } },
+    draft: { ...draft, namespace, annotations, spec: { ...draft.spec, ...spec, patches } },
     objects: kept,
-    notes: [...built.notes, ...notes, ...leftOut],
+    notes: [...built.notes, ...notes, ...leftOut, ...(spec.schemaValidation ? [SKIPS_SCHEMA] : [])],
   };
+}
+
+/** Also returns the fields that the draft's `spec` needs to render as under Argo CD. */
+async function rendered(
+  draft: Draft,
+  { application, tools }: Building,
+): Promise<Rendered & { readonly spec: JsonObject }> {
+  const render = async (spec: JsonObject): ReturnType<typeof rendered> => ({
+    ...(await tools.render({ ...draft, spec: { ...draft.spec, ...spec } })),
+    spec,
+  });
+  const hasCharts = draft.spec.kustomize !== undefined && draft.files.some(({ bytes }) => bytes.includes("helmCharts"));
+  try {
+    return await render(hasCharts ? { renderAs: "ArgoCD" } : {});
+  } catch (error) {
+    const failsThere = listAt(application.object, "status.conditions").some(
+      (each) => textAt(each, "type") === "ComparisonError",
+    );
+    if (isAborted(error) || draft.spec.chart === undefined || failsThere || !hasSchema(draft.files)) throw error;
+    return render({ schemaValidation: "Skip" }).catch(() => Promise.reject(error));
+  }
 }
 
 async function placed(

@@ -6,12 +6,15 @@ import { equalJson, type JsonObject, parseJson } from "../../object/index.ts";
 import type { AddedFile } from "../../operations/index.ts";
 import { describeClearSecret, type Placed, placeResources, withChanges } from "../../operations/index.ts";
 import { isSharedPath, kustomizationIn, readKustomization } from "../../source/index.ts";
+import { secretTest } from "../credentials.ts";
 import { listAt, mappingAt, textAt } from "../declaration.ts";
-import { valuesFile } from "../draft-files.ts";
+import { isEmpty, valuesFile } from "../draft-files.ts";
+import { patchHasSecret } from "../patch-secrets.ts";
 import type { Draft, DraftTools } from "../unit.ts";
-import { formatValues, parseValues } from "../values-text.ts";
+import { parseValues } from "../values-text.ts";
 import { edited } from "./kustomize-edit.ts";
-import { type Building, type Built, expanded, type Folder } from "./source.ts";
+import { readEach } from "./reading.ts";
+import { type Building, type Built, expanded, type Folder, publicTestOf } from "./source.ts";
 
 const OWN = "kustomization.yaml";
 const REMOTE = /^(?:[a-z][a-z0-9+.-]*:\/\/|git::|git@|github\.com\/)/i;
@@ -25,12 +28,7 @@ export async function buildKustomization(building: Building, folder: Folder): Pr
   const file = kustomizationIn(root, path);
   if (file === undefined) throw new KeelsonError("Refused", `${root.shown(path)} has no kustomization.yaml`);
   const options = mappingAt(building.source.spec, "kustomize");
-  const secret = describeClearSecret(Buffer.from(formatValues(options)));
-  if (secret !== undefined)
-    throw new KeelsonError(
-      "Refused",
-      `its kustomize.patches have ${secret} in clear text: move it to an encrypted file`,
-    );
+  await requireNoSecret(options, building);
   const edit = (kustomization: JsonObject, from: string, placed: Placed): JsonObject =>
     edited(kustomization, withPaths(options, folder, { placed, from }), (text) => expanded(text, building));
   const draftOf = (files: readonly AddedFile[]): Draft => ({
@@ -68,6 +66,30 @@ export async function buildKustomization(building: Building, folder: Folder): Pr
     ...(inCopy === undefined ? [] : [`${root.shown(file)} has ${inCopy} in clear text, and so has its copy`]),
   ];
   return { draft: changed, notes: [...again.notes, ...notes] };
+}
+
+async function requireNoSecret(options: JsonObject, building: Building): Promise<void> {
+  const { application, tools } = building;
+  const patches = listAt(options, "patches");
+  const annotations = mappingAt(options, "commonAnnotations");
+  if (patches.length === 0 && isEmpty(annotations)) return;
+  const objects = await readEach(
+    application.resources.filter(({ group, kind }) => group === "" && kind === "ConfigMap"),
+    tools.cluster,
+  );
+  const isSecret = secretTest({
+    manifests: [],
+    values: {},
+    known: [],
+    isPublic: await publicTestOf(building, { objects }),
+  });
+  const at = patches.findIndex((each) => patchHasSecret(each, isSecret));
+  if (at < 0 && !isSecret(annotations, [])) return;
+  const what = at < 0 ? "kustomize.commonAnnotations" : `kustomize.patches[${at}]`;
+  throw new KeelsonError(
+    "Refused",
+    `its ${what} has a value that may be secret, and would be in the package in clear text: move it to the kustomization in Git, in an encrypted file if it is secret`,
+  );
 }
 
 function componentsOf(options: JsonObject, { root, path }: Folder): readonly string[] {

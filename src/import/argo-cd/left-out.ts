@@ -1,8 +1,7 @@
 // Decides about the hooks of an Application, and words what its packages leave out. Does no I/O.
 
 import { KeelsonError } from "../../errors/index.ts";
-import type { KubeObject } from "../../object/index.ts";
-import { firstOf } from "../first-of.ts";
+import { type KubeObject, listSome } from "../../object/index.ts";
 import { itemsOf } from "./application.ts";
 import { isArgoResource, isController, type Labelled } from "./own-objects.ts";
 
@@ -30,14 +29,11 @@ export function hooksOutsideSync(
     eventsOf(object, HOOK).length > 0
       ? has(object, HOOK, IN_SYNC)
       : /^(?:Job|Pod)$/.test(object.kind) && has(object, HELM_HOOK, /-(?:install|upgrade)$/);
-  const needed = [
-    ...objects.filter(isRun),
-    ...helmHooks.filter((each) => has(each, HOOK, IN_SYNC) && !has(each, HELM_HOOK, /-(?:install|upgrade)$/)),
-  ];
+  const needed = [...objects.filter(isRun), ...helmHooks.filter((each) => has(each, HOOK, /^Sync$/))];
   if (needed.length > 0)
     throw new KeelsonError(
       "Refused",
-      `it has hooks that Argo CD runs at each sync, and Keelson would not: ${firstOf(needed.map(describeHook), SHOWN_OBJECTS)}. Remove them, or make them Helm hooks of a chart`,
+      `it has hooks that Argo CD runs at each sync, and Keelson would not: ${listSome(needed.map(describeHook), SHOWN_OBJECTS)}. Remove them, or make them Helm hooks of a chart`,
     );
   return [...objects, ...helmHooks].filter((each) => has(each, HOOK, OUTSIDE_SYNC) && !has(each, HOOK, IN_SYNC));
 }
@@ -56,7 +52,7 @@ export function describeOwn(own: readonly Labelled[]): readonly string[] {
     ...(listed.length === 0
       ? []
       : [
-          `Argo CD's own objects are left out: ${firstOf(
+          `Argo CD's own objects are left out: ${listSome(
             listed.map(({ kind, name }) => `${kind} ${name}`),
             SHOWN_OBJECTS,
           )}`,

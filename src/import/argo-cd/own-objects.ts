@@ -13,7 +13,7 @@ export const ARGO_CRDS: readonly string[] = ["applicationsets", "applications", 
 
 const KINDS: readonly string[] = ["Application", "ApplicationSet", "AppProject"];
 /** Marks the Secrets with repositories, their credentials, and clusters. */
-const SECRET_TYPE = "argocd.argoproj.io/secret-type";
+export const SECRET_TYPE = "argocd.argoproj.io/secret-type";
 const NAMED_AFTER_IT = /argo-?cd/;
 /** A chart that installs several projects puts its release name before all names. */
 const OTHER_PROJECT = /workflow|rollout|event/;
@@ -93,7 +93,8 @@ export function argoInRelease(
   return { own, isAll: own.length > 0 && own.length === objects.length };
 }
 
-function deleting(target: Readonly<Record<string, string>>): PackagePatch {
+/** The entry of `spec.patches` that leaves out all objects that a target selects. */
+export function deleting(target: Readonly<Record<string, string>>): PackagePatch {
   return {
     target,
     patch: formatValues({ $patch: "delete", apiVersion: "v1", kind: "Any", metadata: { name: "any" } }),

@@ -8,7 +8,7 @@ import { listIn } from "./reading.ts";
 import type { Building } from "./source.ts";
 
 const ONLY_KUSTOMIZE =
-  /^(?:(?:\/bin\/)?(?:ba)?sh -c )?kustomize build(?: \.| --enable-helm| --load-restrictor[= ]LoadRestrictionsNone)*$/;
+  /^(?:(?:\/bin\/)?(?:ba)?sh -c )?kustomize build(?: \.| --enable-helm| --enable-alpha-plugins| --enable-exec| --load-restrictor[= ]LoadRestrictionsNone)*$/;
 
 /**
  * Returns a note if the source's plugin only builds a kustomization. Its definition must be in a ConfigMap of Argo CD.

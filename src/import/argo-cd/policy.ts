@@ -2,7 +2,7 @@
 
 import { type JsonObject, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../../object/index.ts";
 import type { PackagePatch } from "../../source/index.ts";
-import { listAt, mappingAt, textAt, valueAt } from "../declaration.ts";
+import { mappingAt, textAt } from "../declaration.ts";
 import { isEmpty, valuesFile } from "../draft-files.ts";
 import type { Draft } from "../unit.ts";
 import { formatValues } from "../values-text.ts";
@@ -61,39 +61,15 @@ export function notesOnPolicy(application: Application): readonly string[] {
       "the sync options Replace and Force do not carry over: if an immutable field changes, see keelson.dev/recreate",
     ],
     [
-      annotations.some((key) => key.startsWith("argocd-image-updater.argoproj.io/")),
-      "Argo CD Image Updater will no longer update its images",
-    ],
-    [
       annotations.some((key) => key.startsWith("notifications.argoproj.io/subscribe")),
       "its subscriptions to notifications do not carry over",
-    ],
-    [
-      Boolean(valueAt(object, "spec.sourceHydrator")),
-      "the package has the hydrated manifests, which nothing will update: change it to the dry source",
     ],
     [
       textAt(object, "status.operationState.phase") === "Running",
       "Argo CD is syncing it: let that end before you run the steps",
     ],
   ];
-  const ignored = listAt(object, "spec.ignoreDifferences").map(describeIgnored);
-  return [
-    ...ignored.map(
-      (text) =>
-        `ignoreDifferences does not carry over (${text}): Keelson reverts the fields that a package declares, unless keelson.dev/ignore-fields lists them`,
-    ),
-    ...notes.flatMap(([applies, text]) => (applies ? text : [])),
-  ];
-}
-
-function describeIgnored(entry: unknown): string {
-  const fields = [
-    ...listAt(entry, "jsonPointers"),
-    ...listAt(entry, "jqPathExpressions"),
-    ...listAt(entry, "managedFieldsManagers").map((manager) => `the fields of ${manager}`),
-  ];
-  return `${`${textAt(entry, "kind")} ${textAt(entry, "name")}`.trim()}: ${fields.join(", ").replace(/\s+/g, " ")}`;
+  return notes.flatMap(([applies, text]) => (applies ? text : []));
 }
 
 function hasOption({ options }: Application, option: RegExp): boolean {

@@ -1,10 +1,10 @@
 // Says whether Argo CD would read the add-on directory as part of an Application, and so apply its files or fail.
 
 import { posix, relative } from "node:path";
+import { globOf } from "../../source/index.ts";
 import { type Clone, isInside } from "../clone.ts";
 import { textAt, valueAt } from "../declaration.ts";
 import type { Source } from "./application.ts";
-import { globOf } from "./glob.ts";
 import { managerSourceOf } from "./source.ts";
 
 /** See `Unit.readsAddons`. Only a directory source has `recurse`. */

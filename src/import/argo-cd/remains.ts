@@ -1,9 +1,9 @@
 // Finds what the printed steps must do with Argo CD's objects.
 
 import { isKeelsonError } from "../../errors/index.ts";
-import { managerMarksOf, PACKAGE_LABEL, refKey } from "../../object/index.ts";
+import { listSome, managerMarksOf, PACKAGE_LABEL, refKey } from "../../object/index.ts";
 import { type ClusterObjects, listAt, unlessForbidden } from "../declaration.ts";
-import { firstOf } from "../first-of.ts";
+import { RESOURCE_SET_LABEL } from "../flux/parent.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import type { Outcome } from "../report.ts";
 import { keyOf } from "../unit.ts";
@@ -88,7 +88,6 @@ export async function argoRemains(
     warnings: [
       ...(typeof found === "string" ? [found] : []),
       ...(await describeReleases(removal === undefined ? moving : [], cluster)),
-      ...(await describeIgnored(moving[0]?.home ?? "", cluster)),
     ],
   };
 }
@@ -109,6 +108,7 @@ function membersOf(family: Family, { moves }: Outcome): readonly ArgoMember[] {
     const ofFlux = managerMarksOf(member.object)?.find(({ kind }) => kind !== "Application");
     const other = parent ?? ofFlux;
     if (other !== undefined) return `the ${other.kind} ${idOf(other)}`;
+    if (labels?.[RESOURCE_SET_LABEL] !== undefined) return `the ResourceSet ${labels[RESOURCE_SET_LABEL]}`;
     return labels?.[PACKAGE_LABEL] && `the package ${labels[PACKAGE_LABEL]}`;
   };
   return [...family.sets, ...family.applications].filter(goes).map((member) => {
@@ -125,7 +125,8 @@ function isSame(a: ReleaseName & { readonly kind: string }, b: typeof a): boolea
 
 function describeStaying(staying: readonly Application[]): string | undefined {
   if (staying.length === 0) return undefined;
-  return `Argo CD is still needed for ${firstOf(staying.map(({ name }) => name))}, so the steps do not remove it`;
+  const names = staying.map(({ name }) => name);
+  return `Argo CD is still needed for ${listSome(names, 5)}, so the steps do not remove it`;
 }
 
 function withoutPermission(error: unknown): string {
@@ -139,10 +140,4 @@ async function describeReleases(moving: readonly Application[], cluster: Cluster
     (release) =>
       `the Helm release ${idOf(release)} declares Applications that move: remove them from its values, or its next upgrade creates them again`,
   );
-}
-
-async function describeIgnored(namespace: string, cluster: ClusterObjects): Promise<readonly string[]> {
-  const settings = await cluster.data("ConfigMap", { namespace, name: "argocd-cm" }).catch(unlessForbidden(new Map()));
-  const keys = [...settings.keys()].filter((key) => key.startsWith("resource.customizations.ignoreDifferences."));
-  return keys.length === 0 ? [] : [`these settings in argocd-cm do not carry over: ${keys.join(", ")}`];
 }

@@ -1,14 +1,34 @@
 // Finds what has to be deleted to remove Argo CD itself.
 
 import { findReleases } from "../../controllers/addon/index.ts";
-import { type GroupKind, type KubeObject, type ObjectRef, PACKAGE_LABEL, refKey, refOf } from "../../object/index.ts";
+import {
+  type GroupKind,
+  type KubeObject,
+  leavesOf,
+  type ObjectRef,
+  PACKAGE_LABEL,
+  parseApiVersion,
+  refKey,
+  refOf,
+} from "../../object/index.ts";
 import type { ClusterObjects } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import type { Outcome } from "../report.ts";
+import { parseDocuments } from "../values-text.ts";
 import { PROJECT } from "./application.ts";
 import type { Family } from "./family.ts";
-import { ARGO_CRDS, argoInRelease, isArgoResource, isController, labelled, ownAmong, PART_OF } from "./own-objects.ts";
+import {
+  ARGO_CRDS,
+  argoInRelease,
+  isArgoResource,
+  isController,
+  labelled,
+  ownAmong,
+  PART_OF,
+  SECRET_TYPE,
+} from "./own-objects.ts";
 import { listIn, readEach } from "./reading.ts";
+import { readSettings } from "./settings.ts";
 import { declaredBy } from "./units.ts";
 
 /** The kinds in Argo CD's manifests and chart, by their group. */
@@ -22,12 +42,14 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
 };
 const CRD: GroupKind = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition" };
 
-/** Argo CD's installation, without what a package has. Its Namespace and its claims are not part of it. */
+/** Argo CD's installation, without what a package has. Its Namespace, its claims and its credentials are not part of it. */
 export interface ArgoRemoval {
   readonly namespaces: readonly string[];
   readonly objects: readonly ObjectRef[];
   /** The Helm releases that have nothing but Argo CD and its resources. */
   readonly releases: readonly ReleaseName[];
+  /** Those that also have credentials. Helm would delete these, so `objects` has their other objects, and only their record is deleted. */
+  readonly records: readonly ReleaseName[];
   /** The AppProjects whose finalizers would block the deletion of their CRD. */
   readonly projects: readonly ReleaseName[];
   readonly crds: readonly string[];
@@ -58,15 +80,32 @@ export async function removalOf(family: Family, { cluster, packages }: Outcome):
 
   const projects = await cluster.list(PROJECT);
   const members = [...family.applications, ...family.sets].map(({ object }) => object);
-  const objects = [
-    ...new Map(found.filter((each) => !isKept(each)).map((each) => [refKey(refOf(each)), refOf(each)])).values(),
-  ];
+  const credentials = new Set<string>();
+  for (const namespace of namespaces)
+    for (const ref of await credentialsIn(namespace, cluster)) credentials.add(refKey(ref));
+  const releases: ReleaseName[] = [];
+  const records: ReleaseName[] = [];
+  for (const each of await ownReleasesOf([...found, ...members, ...projects], cluster)) {
+    const [release] = await findReleases(each, cluster.term);
+    const { own } = argoInRelease(release?.newest.manifest ?? "", each.namespace);
+    if (!own.some((ref) => credentials.has(refKey(ref)))) releases.push(each);
+    else {
+      records.push({ ...each, namespace: release?.storage ?? each.namespace });
+      found.push(...(await readEach(own, cluster)).filter((live) => typeof live === "object"));
+    }
+  }
+  const deleted = found
+    .filter((each) => !isKept(each))
+    .map(refOf)
+    .filter((ref) => !credentials.has(refKey(ref)));
+  const objects = [...new Map(deleted.map((ref) => [refKey(ref), ref])).values()];
   return {
     namespaces,
     objects: objects.filter(
       (each) => !isArgoResource(each) && ![CRD.kind, "PersistentVolumeClaim"].includes(each.kind),
     ),
-    releases: await ownReleasesOf([...found, ...members, ...projects], cluster),
+    releases,
+    records,
     projects: projects
       .filter(({ metadata }) => (metadata.finalizers ?? []).length > 0)
       .map(({ metadata: { name = "", namespace = "" } }) => ({ name, namespace })),
@@ -89,6 +128,26 @@ export async function ownReleasesOf(
     if (release !== undefined && argoInRelease(release.newest.manifest, each.namespace).isAll) own.push(each);
   }
   return own;
+}
+
+/** The Secrets with the logins of repositories and clusters, and their owners, whose deletion would take them along. */
+async function credentialsIn(namespace: string, cluster: ClusterObjects): Promise<readonly ObjectRef[]> {
+  const settings = await readSettings({ home: namespace }, cluster);
+  // Before Argo CD 3, argocd-cm could name such Secrets.
+  const named = ["repositories", "repository.credentials"]
+    .flatMap((key) => leavesOf(parseDocuments(settings.get(key) ?? "")))
+    .map(({ value }) => value);
+  return (await listIn({ group: "", kind: "Secret" }, { namespace }, cluster))
+    .filter(({ metadata }) => SECRET_TYPE in (metadata.labels ?? {}) || named.includes(metadata.name))
+    .flatMap((secret) => [
+      refOf(secret),
+      ...(secret.metadata.ownerReferences ?? []).map(({ apiVersion, kind, name }) => ({
+        group: parseApiVersion(apiVersion).group,
+        kind,
+        namespace,
+        name,
+      })),
+    ]);
 }
 
 async function installedIn(namespace: string, cluster: ClusterObjects): Promise<readonly KubeObject[]> {

@@ -5,7 +5,7 @@ import { fieldOf, type JsonObject } from "../../object/index.ts";
 import type { AddedFile } from "../../operations/index.ts";
 import { isEncrypted } from "../../operations/index.ts";
 import { mergeValues } from "../../source/index.ts";
-import { type SecretTest, secretTest } from "../credentials.ts";
+import { type Evidence, type SecretTest, secretTest } from "../credentials.ts";
 import { isEmpty } from "../draft-files.ts";
 import type { Draft, DraftTools } from "../unit.ts";
 import { parseValues } from "../values-text.ts";
@@ -26,13 +26,14 @@ interface ChartFiles {
 interface Drafting {
   /** The chart's rendered objects and hooks. */
   readonly manifests: readonly string[];
+  readonly isPublic: Evidence["isPublic"];
   draftOf(layers: readonly Layer[], secretValues: JsonObject): Draft;
 }
 
 /** The draft whose files have no secret values. */
 export async function splitSecrets(
   { chart, named, layers, isPublished }: ChartFiles,
-  { manifests, draftOf }: Drafting,
+  { manifests, isPublic, draftOf }: Drafting,
   tools: DraftTools,
 ): Promise<{ readonly draft: Draft; readonly notes: readonly string[] }> {
   const inChart = valuesFilesIn(chart, named);
@@ -43,7 +44,7 @@ export async function splitSecrets(
       [...inChart, ...layers].map((each) => withoutSecrets(each, isSecret)),
       filtered(values, isSecret),
     );
-  const maybe = secretTest({ manifests, values, known: [] });
+  const maybe = secretTest({ manifests, values, known: [], isPublic });
   const draft = without(maybe);
   if (await rendersWithoutSecrets(draft, tools)) return { draft, notes: [] };
   // The search also takes the `type` below a key `credentials`. A copy that stays in its repository discloses nothing,

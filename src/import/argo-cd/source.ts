@@ -3,12 +3,14 @@
 import { posix, relative } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { withoutCredentials } from "../../log/index.ts";
-import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
+import { fieldOf, isJsonObject, type JsonObject, managerMarksOf } from "../../object/index.ts";
 import type { Placing } from "../../operations/index.ts";
 import { FileRoot } from "../../operations/index.ts";
 import { kustomizationIn } from "../../source/index.ts";
 import type { ManagerSource } from "../clone.ts";
+import type { Evidence } from "../credentials.ts";
 import { textAt, valueAt } from "../declaration.ts";
+import { type Published, publicTest } from "../public-text.ts";
 import type { Draft, DraftTools } from "../unit.ts";
 import { parseValues } from "../values-text.ts";
 import type { Application, Source } from "./application.ts";
@@ -28,8 +30,14 @@ export interface Built {
   /** Undefined if the source has no objects. */
   readonly draft: Draft | undefined;
   readonly notes: readonly string[];
-  /** A chart's values that may be secret are still in the draft's files. This takes them out, given its rendered manifests. */
-  readonly withoutSecrets?: (manifests: readonly string[]) => Promise<Pick<Built, "notes"> & { readonly draft: Draft }>;
+  /**
+   * A chart's values that may be secret are still in the draft's files. This takes them out, given its rendered manifests
+   * and further fields for its `spec`.
+   */
+  readonly withoutSecrets?: (
+    manifests: readonly string[],
+    spec: JsonObject,
+  ) => Promise<Pick<Built, "notes"> & { readonly draft: Draft }>;
 }
 
 /** A folder of the clone. */
@@ -103,6 +111,36 @@ export function expanded(text: string, { application, source: { spec, revision =
     /\$(?:\{([^}]*)\}|([*#$@!?\d-]|\w+)|\{)/g,
     (_, braced?: string, bare?: string) => variables.get(braced ?? bare ?? "") ?? "",
   );
+}
+
+/** See `Evidence.isPublic`. Undefined if neither the Application nor its files can be from the clone. */
+export async function publicTestOf(
+  { application, tools: { clone } }: Building,
+  own: Omit<Published, "clone">,
+): Promise<Evidence["isPublic"]> {
+  const { object, name, instance, destination, sources } = application;
+  const inClone = await Promise.all(
+    sources.map(
+      (each) => each.spec.chart === undefined && clone.has(managerSourceOf(each), textAt(each.spec, "path") || "."),
+    ),
+  );
+  if (!inClone.includes(true) && managerMarksOf(object) === undefined) return undefined;
+  // Build variables and the templates of an ApplicationSet insert these.
+  const ofSources = sources.flatMap(({ spec, revision = "" }) => [
+    ...[
+      revision,
+      revision.slice(0, 7),
+      revision.slice(0, 8),
+      textAt(spec, "targetRevision"),
+      withoutCredentials(textAt(spec, "repoURL")),
+    ],
+    ...textAt(spec, "path").split("/"),
+  ]);
+  return publicTest({
+    ...own,
+    clone: await clone.clearText(),
+    variables: [name, instance, destination, textAt(object, "spec.project"), ...ofSources],
+  });
 }
 
 /** Notes about the fields of a source that do not carry over. */

@@ -1,7 +1,9 @@
 import type { ClusterObjects } from "../declaration.ts";
+import { packagingOf } from "../packaging.ts";
 import type { Drafted, DraftTools, Manager, Unit } from "../unit.ts";
+import { keyOf } from "../unit.ts";
 import type { Application } from "./application.ts";
-import { requireThisCluster } from "./destination.ts";
+import { checkApplication } from "./check.ts";
 import { draftApplication } from "./draft.ts";
 import { describeOwn } from "./left-out.ts";
 import { isController, type Labelled, mayBeInstallation, ownAmong } from "./own-objects.ts";
@@ -20,7 +22,6 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
     // The first that stays is named as the reason, and a parent stays only because of a child.
     const others = family.applications.filter((each) => each !== application);
     const draft = async (tools: DraftTools): Promise<Drafted> => {
-      await requireThisCluster(application, cluster);
       // Its files would add nothing, so they need not be in the clone.
       if (own.length > 0 && inventory.length === 0) return { packages: [], notes: describeOwn(own) };
       return draftApplication(application, family, tools);
@@ -29,9 +30,14 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
       ...{ ...managerOf(application), children, inventory, draft },
       covers: children,
       needs: family.needsOf(application).map(managerOf),
-      runs: objects.some(isController)
-        ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a)).map(managerOf)
-        : [],
+      packaging: packagingOf(managerOf(application)),
+      requires: (objects.some(isController) ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a)) : []).map(
+        (each) => ({
+          manager: managerOf(each),
+          why: `installs Argo CD, which ${keyOf(each)} still needs`,
+        }),
+      ),
+      check: () => checkApplication(application, cluster),
       readsAddons: (clone, addons) => application.sources.map((each) => readsAddons(each, clone, addons)),
       inputs: () => Promise.resolve({ copies: [], sops: {} }),
     });

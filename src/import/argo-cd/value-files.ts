@@ -3,8 +3,8 @@
 import { posix } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { downloadFile, downloading, withoutCredentials } from "../../operations/index.ts";
+import { globOf } from "../../source/index.ts";
 import { listAt, textAt, valueAt } from "../declaration.ts";
-import { globOf } from "./glob.ts";
 import { type Building, expanded, folderOf } from "./source.ts";
 
 /** The schemes of helm-secrets. What follows them is a file that sops has encrypted. */

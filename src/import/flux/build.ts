@@ -17,9 +17,10 @@ import { kustomizationIn, readKustomization } from "../../source/index.ts";
 import { type Located, realPathOf } from "../clone.ts";
 import { listAt, valueAt } from "../declaration.ts";
 import { valuesFile } from "../draft-files.ts";
+import { followingFields, listFolder } from "../plain-folder.ts";
 import type { DraftTools } from "../unit.ts";
 import { edited, type Fields, relativeTo } from "./edits.ts";
-import { scan } from "./scan.ts";
+import { hasOnlyFlux, ignoreRulesOf } from "./scan.ts";
 
 /** A kustomization with these fields changes nothing, so it makes no difference where Flux's fields are. */
 const PASSIVE = ["apiVersion", "kind", "metadata", "resources"];
@@ -59,7 +60,13 @@ export async function buildsOf(building: Building, tools: DraftTools): Promise<B
   if (!root.isFolder(folder)) throw new KeelsonError("Refused", `its path ${folder} is no folder`);
   const addons = realPathOf(dirname(tools.folder));
   const own = kustomizationIn(root, folder);
-  const resources = own === undefined ? scan(folder, { root, source, addons }) : [folder];
+  const listed =
+    own === undefined
+      ? listFolder({ path: folder, readAs: "Flux", ...ignoreRulesOf(source) }, root, addons)
+      : undefined;
+  const users = listed?.resources.filter((path) => !hasOnlyFlux(path, root)) ?? [folder];
+  const followed = located.copies || users.length === 0 ? undefined : listed;
+  const resources = followed?.resources ?? users;
   const components = listAt(object, "spec.components")
     .map((each) => posix.join(folder, String(each)))
     .filter((path) => root.real(path) !== undefined || valueAt(object, "spec.ignoreMissingComponents") !== true);
@@ -73,13 +80,12 @@ export async function buildsOf(building: Building, tools: DraftTools): Promise<B
     ...building.edits,
     ...(components.length > 0 && { components: placed.paths.slice(resources.length) }),
   };
-  const listed = "its folder has no kustomization, so its package lists the files: add new ones to that list";
-  const notes = [...placed.notes, ...(own === undefined && !located.copies ? [listed] : [])];
-  const wrapping = {
-    fields: { resources: placed.paths.slice(0, resources.length), ...edits },
-    files: placed.files,
-    notes,
-  };
+  const paths = placed.paths.slice(0, resources.length);
+  const byPath = new Map(resources.map((path, at) => [path, paths[at]]));
+  const fields = followed
+    ? followingFields(followed, byPath, { root, packageFolder: tools.folder })
+    : { resources: paths };
+  const wrapping = { fields: { ...fields, ...edits }, files: placed.files, notes: placed.notes };
   const inputs = (): readonly Uint8Array[] =>
     named
       .flatMap((path) => {

@@ -2,7 +2,7 @@
 // declares the copy too, so that an edit in Git still reaches the readers. The original stays, because Pods may mount it.
 
 import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
-import type { JsonObject, KubeObject } from "../../object/index.ts";
+import { COPY_ANNOTATION, type JsonObject, type KubeObject } from "../../object/index.ts";
 import { listAt, textAt } from "../declaration.ts";
 import { idOf } from "../helm/releases.ts";
 import { targetOf } from "./source.ts";
@@ -24,9 +24,10 @@ export function readByOthers({ kept }: Surveyed, { all, helmReleases }: Survey):
   const wanted = [
     ...all.filter((each) => each.kept.length > 0).flatMap(({ object }) => originalsOf(object)),
     ...helmReleases.flatMap((release) =>
-      listAt(release, "spec.valuesFrom")
-        .filter((each) => textAt(each, "kind") === "Secret")
-        .map((each) => ({ kind: "Secret", ...targetOf(each, nameOf(release).namespace) })),
+      listAt(release, "spec.valuesFrom").map((each) => ({
+        kind: textAt(each, "kind"),
+        ...targetOf(each, nameOf(release).namespace),
+      })),
     ),
   ];
   return kept.flatMap(({ group, kind, namespace, name }) => {
@@ -46,7 +47,9 @@ export function waysToDeclare(original: Original, rendered: KubeObject): readonl
     (each) => each?.[SUBSTITUTE] === "disabled",
   );
   const copy = { name: copyNameOf(original), namespace: SYSTEM_NAMESPACE };
-  const metadata = { ...copy, ...(isLiteral && { annotations: { [SUBSTITUTE]: "disabled" } }) };
+  // The copy that the steps create has this annotation, and a take-over must not change it.
+  const annotations = { [COPY_ANNOTATION]: idOf(original), ...(isLiteral && { [SUBSTITUTE]: "disabled" }) };
+  const metadata = { ...copy, annotations };
   const choices = kind === "Secret" ? [["data", "stringData"], ["stringData"], ["data"]] : [["data"]];
   return [...new Set([name.replace(HASH, ""), name])].flatMap((written) =>
     choices.map((fields) => ({

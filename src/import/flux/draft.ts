@@ -12,9 +12,11 @@ import {
   parseJson,
 } from "../../object/index.ts";
 import { isEncrypted } from "../../operations/index.ts";
-import { Elsewhere } from "../clone.ts";
-import { textAt, valueAt } from "../declaration.ts";
+import { FOLDERS_FIELD } from "../../source/index.ts";
+import { Elsewhere, InSubmodule } from "../clone.ts";
+import { listAt, textAt, valueAt } from "../declaration.ts";
 import { idOf } from "../helm/releases.ts";
+import { fluxRules, ignorePatches } from "../ignored-fields.ts";
 import type { Draft, Drafted, DraftTools } from "../unit.ts";
 import { type Build, type Builds, buildsOf } from "./build.ts";
 import { isSkipped, leavingOut, managerPatches, markPatches, metadataTransformers } from "./counterparts.ts";
@@ -49,9 +51,9 @@ export async function draftKustomization(unit: Surveyed, survey: Survey, tools: 
   const edits = editsOf(object, variables.isSecret);
   const live = await liveObjectsOf(unit, survey);
   const builds = await buildsOf({ object, edits, located, source: sourceObject, live: [...live.values()] }, tools);
-  const { resources = [], components = [] } = builds.wrapping.fields;
+  const { resources = [], components = [], [FOLDERS_FIELD]: folders = [] } = builds.wrapping.fields;
   const nothing = { packages: [], notes: located.notes };
-  if (resources.length + components.length === 0) return nothing;
+  if (resources.length + components.length + folders.length === 0) return nothing;
   const trial = trialOf(unit, tools);
   const { candidate, rendered } = await choose(builds, variables, trial);
   const objects = isKeelsonError(rendered) ? unlessBroken(builds, rendered) : rendered;
@@ -69,8 +71,18 @@ export async function draftKustomization(unit: Surveyed, survey: Survey, tools: 
     ...(await livePatches(isKeelsonError(rendered) ? [] : kept, live, { ...tools, ...survey })),
   ];
   const copies = await declareCopies(unit, survey, { objects, attempt: (each) => trial(candidate, each) });
+  // kustomize itself accepts a patch that matches nothing.
+  const ignored = ignorePatches(fluxRules(listAt(object, "spec.ignore"))).map(({ target, patch }) => ({
+    target,
+    patch,
+  }));
   const finish = {
-    patches: [...managerPatches(unit), ...installationTargets(objects).map(leavingOut), ...markPatches(objects)],
+    patches: [
+      ...managerPatches(unit),
+      ...installationTargets(objects).map(leavingOut),
+      ...markPatches(objects),
+      ...ignored,
+    ],
     transformers: metadataTransformers(object, Object.keys(candidate.variables).length > 0),
     named: named.map(({ patch }) => patch),
     ...copies,
@@ -127,7 +139,7 @@ function trialOf(unit: Surveyed, tools: DraftTools): Trial {
       const own = rendered.objects.filter(({ apiVersion }) => apiVersion !== FILLER.apiVersion);
       return own.map(({ body }) => parseJson(body) as KubeObject);
     } catch (error) {
-      if (!isKeelsonError(error) || isAborted(error)) throw error;
+      if (!isKeelsonError(error) || isAborted(error) || error instanceof InSubmodule) throw error;
       return error;
     }
   };

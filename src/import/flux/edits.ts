@@ -4,9 +4,10 @@ import { posix } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { documentsOf } from "../../manifest/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject, leavesOf } from "../../object/index.ts";
-import { describeClearSecret } from "../../operations/index.ts";
+import type { PlainFolder } from "../../source/index.ts";
 import type { SecretTest } from "../credentials.ts";
 import { listAt, textAt } from "../declaration.ts";
+import { patchHasSecret } from "../patch-secrets.ts";
 import { formatValues } from "../values-text.ts";
 import { hasFluxKind, isFluxKind } from "./own-objects.ts";
 
@@ -14,6 +15,7 @@ import { hasFluxKind, isFluxKind } from "./own-objects.ts";
 export interface Fields extends JsonObject {
   readonly resources?: readonly string[];
   readonly components?: readonly string[];
+  readonly keelsonFolders?: readonly PlainFolder[];
 }
 
 /**
@@ -31,7 +33,7 @@ export function editsOf({ spec }: KubeObject, isSecret: SecretTest): Fields {
       patch: formatValues(fieldOf(each, "patch")),
     })),
   ];
-  const secret = patches.findIndex((each) => !isOfFlux(each) && hasSecret(each, isSecret));
+  const secret = patches.findIndex((each) => !isOfFlux(each) && patchHasSecret(each, isSecret));
   if (secret >= 0) throw refusal(`its patch ${secret + 1}`);
   if (isSecret(fieldOf(spec, "commonMetadata"), [])) throw refusal("its commonMetadata");
   return withoutEmpty({
@@ -100,27 +102,7 @@ function isOfFlux(entry: unknown): boolean {
   return documentsOf(textAt(entry, "patch")).every(hasFluxKind);
 }
 
-function hasSecret(entry: unknown, isSecret: SecretTest): boolean {
-  const isOfSecret = textAt(entry, "target.kind") === "Secret";
-  return documentsOf(textAt(entry, "patch")).some((content) => {
-    if (!Array.isArray(content)) {
-      // Names are no values, even if a Secret has the same text.
-      const { apiVersion: _, kind, metadata, ...rest } = Object(content);
-      const text = formatValues({ ...rest, kind: isOfSecret ? "Secret" : kind });
-      return (
-        describeClearSecret(Buffer.from(text)) !== undefined || isSecret([rest, fieldOf(metadata, "annotations")], [])
-      );
-    }
-    const values = content.map((each) => ({ path: textAt(each, "path"), value: fieldOf(each, "value") }));
-    const data = values.filter(({ path, value }) => value !== undefined && /^\/(?:data|stringData)\b/.test(path));
-    return (
-      (isOfSecret && data.some(({ value }) => !/^\$\{.*\}$/.test(String(value)))) ||
-      values.some(({ path, value }) => isSecret(value, [posix.basename(path)]))
-    );
-  });
-}
-
 function refusal(what: string): KeelsonError {
-  const message = `${what} has a secret, which would be in the add-on folder in clear text: move it to an encrypted file, or to a variable of this Kustomization`;
+  const message = `${what} has a secret, or a value that Git does not have in clear text, and the package would show it: move it to a variable of this Kustomization, or to the kustomization in Git, encrypted if it is secret`;
   return new KeelsonError("Refused", message);
 }

@@ -2,7 +2,7 @@
 
 import { MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
 import type { KubeObject } from "../../object/index.ts";
-import { type ClusterObjects, textAt } from "../declaration.ts";
+import { type ClusterObjects, listAt, textAt, unlessForbidden } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import { FLUX_CHARTS, fluxChartOf, helmOwnerOf } from "./own-objects.ts";
 import { nameOf } from "./survey.ts";
@@ -62,4 +62,31 @@ export async function readInstallation(cluster: ClusterObjects): Promise<Install
     instances: instances.map(nameOf),
     releases,
   };
+}
+
+/** The Deployments of one of Flux's controllers, with its shards. Empty if they may not be listed. */
+export async function controllersOf(
+  name: "kustomize" | "helm",
+  cluster: ClusterObjects,
+): Promise<readonly KubeObject[]> {
+  const deployments = await cluster.list({ group: "apps", kind: "Deployment" }).catch(unlessForbidden([]));
+  return deployments.filter(
+    ({ metadata }) =>
+      metadata.name?.includes(`${name}-controller`) && metadata.labels?.["app.kubernetes.io/part-of"] === "flux",
+  );
+}
+
+/**
+ * Whether a Kustomization's inventory is known to list the objects that it skips. kustomize-controller 1.7.0 to 1.8.4 drops
+ * them, so there a suspended child that is still in Git looks like one that was removed.
+ */
+export async function listsSkippedObjects(cluster: ClusterObjects): Promise<boolean> {
+  const containers = (await controllersOf("kustomize", cluster)).flatMap((each) =>
+    listAt(each, "spec.template.spec.containers"),
+  );
+  const images = containers
+    .map((each) => textAt(each, "image"))
+    .filter((image) => image.includes("kustomize-controller"));
+  const versions = images.map((image) => /:v?(\d+\.\d+\.\d+)(?:$|[@+_-])/.exec(image)?.[1]);
+  return versions.length > 0 && versions.every((each) => each !== undefined && !/^1\.(?:7\.\d+|8\.[0-4])$/.test(each));
 }

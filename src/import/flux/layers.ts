@@ -33,12 +33,17 @@ export function layersOf({ fields, files }: Build, finish: Finish): readonly Add
   const [resources, components] = [fields.resources, fields.components].map((paths) =>
     paths?.map((each) => relativeTo(INNER, each)),
   );
+  const keelsonFolders = fields.keelsonFolders?.map((each) => ({
+    ...each,
+    path: relativeTo(INNER, each.path),
+    root: relativeTo(INNER, each.root ?? each.path),
+  }));
   const added = { path: ADDED, bytes: Buffer.from(objects.map(formatValues).join("---\n")) };
   const outer = { ...HEAD, resources: [INNER, ...(objects.length > 0 ? [ADDED] : [])], patches: named, replacements };
   return [
     ...files,
     ...(objects.length > 0 ? [added] : []),
-    valuesFile(`${INNER}/${FILE}`, withoutEmpty({ ...inner, resources, components })),
+    valuesFile(`${INNER}/${FILE}`, withoutEmpty({ ...inner, resources, components, keelsonFolders })),
     valuesFile(FILE, withoutEmpty(outer)),
   ];
 }

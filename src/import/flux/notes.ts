@@ -9,14 +9,22 @@ import { inventoryOf, nameOf, readinessOf } from "./survey.ts";
 const CARRIED = [
   ...["sourceRef", "path", "targetNamespace", "namePrefix", "nameSuffix", "images", "commonMetadata", "dependsOn"],
   ...["patches", "patchesStrategicMerge", "patchesJson6902", "components", "ignoreMissingComponents", "decryption"],
-  ...["postBuild", "prune", "deletionPolicy", "force", "wait", "healthChecks", "suspend"],
+  ...[
+    "postBuild",
+    "prune",
+    "deletionPolicy",
+    "force",
+    "wait",
+    "healthChecks",
+    "suspend",
+    "ignore",
+    "serviceAccountName",
+  ],
 ];
 /** Nearly every Kustomization has them, so they share one note, which is printed once. */
 const TIMES = ["interval", "retryInterval", "timeout"];
 const ADVICE: Readonly<Record<string, string>> = {
-  serviceAccountName: "its objects are applied with Keelson's own permissions",
   healthCheckExprs: "add keelson.dev/ready-when to those objects with a patch",
-  ignore: "Keelson would revert those fields, so add keelson.dev/ignore-fields to their objects with a patch",
   buildMetadata: "its annotations are removed",
 };
 

@@ -67,3 +67,10 @@ export function helmOwnerOf({ metadata: { annotations = {} } }: KubeObject): Rel
   const namespace = annotations["meta.helm.sh/release-namespace"] ?? "";
   return /^[a-z0-9][-.a-z0-9]*$/.test(name) ? { name, namespace } : undefined;
 }
+
+export const IMAGE_AUTOMATION: GroupKind = { group: "image.toolkit.fluxcd.io", kind: "ImageUpdateAutomation" };
+/** The kinds that still do work that Keelson does not. The removal of a ResourceSet deletes its objects. */
+export const WORKING: readonly GroupKind[] = [
+  IMAGE_AUTOMATION,
+  { group: "fluxcd.controlplane.io", kind: "ResourceSet" },
+];

@@ -2,10 +2,10 @@
 
 import { posix, relative } from "node:path";
 import { FileRoot } from "../../operations/index.ts";
-import { kustomizationIn } from "../../source/index.ts";
+import { isIgnored, kustomizationIn } from "../../source/index.ts";
 import { type Clone, isInside } from "../clone.ts";
 import { sourceOf } from "./draft.ts";
-import { isIgnored } from "./source-ignore.ts";
+import { ignoreRulesOf } from "./scan.ts";
 import type { Survey, Surveyed } from "./survey.ts";
 
 /** See `Unit.readsAddons`. */
@@ -24,10 +24,11 @@ export async function readsAddons(
   // Flux's scan ends at a folder with a kustomization.
   const endsScan = (folder: string): boolean => {
     const file = kustomizationIn(root, folder);
-    return file !== undefined && !isIgnored(root, object, file);
+    return file !== undefined && !isIgnored(root, ignoreRulesOf(object), file);
   };
   const folder = relative(root.top, addons) || ".";
-  if (folders.some(endsScan) || isIgnored(root, object, posix.join(folder, "any", "values.yaml"))) return undefined;
+  if (folders.some(endsScan) || isIgnored(root, ignoreRulesOf(object), posix.join(folder, "any", "values.yaml")))
+    return undefined;
   const remedy = addons === located.path ? "move it" : `add /${folder}/ to .sourceignore, or move it,`;
   return `${start} has no kustomization, so Flux would fail on the files in the add-on directory: ${remedy} before you push`;
 }

@@ -2,22 +2,15 @@
 
 import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import { type KubeObject, managerMarksOf, parseApiVersion } from "../../object/index.ts";
-import { firstOf } from "../first-of.ts";
+import { type KubeObject, listSome, parseApiVersion } from "../../object/index.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import { moves, type Outcome } from "../report.ts";
 import { keyOf, type Manager } from "../unit.ts";
-import { FLUX_INSTANCE, type Installation, readInstallation } from "./installation.ts";
+import { FLUX_INSTANCE, type Installation, listsSkippedObjects, readInstallation } from "./installation.ts";
 import { AGE_SECRET } from "./keys.ts";
 import { leftWithFlux } from "./left-with-flux.ts";
-import { fluxChartOf } from "./own-objects.ts";
+import { fluxChartOf, WORKING } from "./own-objects.ts";
 import { nameOf, ownerOf } from "./survey.ts";
-
-/** The kinds that still do work that Keelson does not. The removal of a ResourceSet deletes its objects. */
-const WORKING = [
-  { group: "image.toolkit.fluxcd.io", kind: "ImageUpdateAutomation" },
-  { group: FLUX_INSTANCE.group, kind: "ResourceSet" },
-];
 
 /** What the printed steps need to know about Flux. */
 export interface FluxRemains {
@@ -25,6 +18,8 @@ export interface FluxRemains {
   readonly undeclared: readonly string[];
   /** For those that a Kustomization which stays declares: that Kustomization, by the same key. */
   readonly parents: Readonly<Record<string, ReleaseName>>;
+  /** The inventory of such a parent proves that a suspended child has left Git. */
+  readonly isInventoryProof?: boolean;
   /** The FluxInstances that would undo the suspension of their Kustomization. */
   readonly instances: readonly ReleaseName[];
   /** The Secret in `keelson-system` with the age keys that the packages need. */
@@ -47,7 +42,7 @@ export async function fluxRemains(
   };
   const flux = { undeclared: [], parents: {}, instances: [], ...keys };
   try {
-    Object.assign(flux, await declarersOf(outcome));
+    Object.assign(flux, await declarersOf(outcome), { isInventoryProof: await listsSkippedObjects(outcome.cluster) });
     const { warnings: more, ...removal } = await removalOf(outcome);
     return { flux: { ...flux, ...removal }, warnings: [...warnings, ...more] };
   } catch (error) {
@@ -80,8 +75,7 @@ async function declarersOf(outcome: Outcome): Promise<Pick<FluxRemains, "undecla
   const undeclared = moving.filter(({ kind, object }) => {
     const parent = parentOf(object);
     // A root is created by hand, but a HelmRelease without a parent may come from any tool.
-    const isRoot = kind === "Kustomization" && !managerMarksOf(object)?.some((each) => each.kind === "Application");
-    return parent === undefined ? isRoot : outcome.moves(parent);
+    return parent === undefined ? kind === "Kustomization" : outcome.moves(parent);
   });
   const instances = moving.flatMap(({ object: { metadata } }) => {
     const [name, namespace] = ["name", "namespace"].map((key) => metadata.labels?.[`${FLUX_INSTANCE.group}/${key}`]);
@@ -99,14 +93,16 @@ async function removalOf(
     .map(keyOf);
   for (const kind of WORKING)
     staying.push(...(await cluster.list(kind)).map((each) => `${kind.kind} ${idOf(nameOf(each))}`));
-  // A chart's package lacks the HelmReleases that the chart renders.
-  const needsFlux = ({ apiVersion, kind }: KubeObject): boolean =>
-    kind !== "HelmRelease" && /\bfluxcd\./.test(parseApiVersion(apiVersion).group);
-  for (const { name, objects } of packages)
+  const ofReleases = outcome.releases.flatMap((each) => each.packages ?? []);
+  for (const { name, objects } of packages) {
+    // A release's package lacks the HelmReleases that its chart renders.
+    const needsFlux = ({ apiVersion, kind }: KubeObject): boolean =>
+      /\bfluxcd\./.test(parseApiVersion(apiVersion).group) && !(kind === "HelmRelease" && ofReleases.includes(name));
     staying.push(
       ...objects.filter(needsFlux).map((each) => `${each.kind} ${each.metadata.name} of the package ${name}`),
     );
-  if (staying.length > 0) return { warnings: [`Flux stays installed for ${firstOf(staying)}`] };
+  }
+  if (staying.length > 0) return { warnings: [`Flux stays installed for ${listSome(staying, 5)}`] };
   const alerts = await cluster.list({ group: "notification.toolkit.fluxcd.io", kind: "Alert" });
   const warnings = alerts.length === 0 ? [] : ["Flux's Alerts end with Flux: alert on Keelson's metrics instead"];
   return { removal: await readInstallation(cluster), warnings };

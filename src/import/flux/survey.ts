@@ -2,6 +2,7 @@
 
 import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
 import { type KubeObject, managerMarksOf, type ObjectRef, refKey } from "../../object/index.ts";
+import type { Clone } from "../clone.ts";
 import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import type { Manager } from "../unit.ts";
@@ -24,12 +25,13 @@ export interface Survey {
   readonly all: readonly Surveyed[];
   readonly helmReleases: readonly KubeObject[];
   readonly unknownFields: UnknownFields;
+  readonly clone: Clone;
 }
 
-export async function survey(cluster: ClusterObjects): Promise<Survey> {
+export async function survey(cluster: ClusterObjects, clone: Clone): Promise<Survey> {
   const objects = await cluster.list(MANAGER_KINDS.Kustomization);
   const unknownFields = new UnknownFields();
-  if (objects.length === 0) return { cluster, all: [], helmReleases: [], unknownFields };
+  if (objects.length === 0) return { cluster, clone, all: [], helmReleases: [], unknownFields };
   const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
   const managers = [...objects, ...helmReleases, ...(await cluster.list(MANAGER_KINDS.HelmChart))];
   const inventories = new Map(objects.map((each) => [each, inventoryOf(each)]));
@@ -47,7 +49,7 @@ export async function survey(cluster: ClusterObjects): Promise<Survey> {
     const children = childrenOf(object, refs, managers);
     all.push({ ...nameOf(object), object, children, kept, shared });
   }
-  return { cluster, all, helmReleases, unknownFields };
+  return { cluster, clone, all, helmReleases, unknownFields };
 }
 
 export function nameOf({ metadata: { namespace = "", name = "" } }: KubeObject): ReleaseName {
@@ -83,7 +85,7 @@ function childrenOf(parent: KubeObject, refs: readonly ObjectRef[], managers: re
   const listed = new Set(refs.map(refKey));
   const isComplete = readinessOf(parent).isReady && valueAt(parent, "status.inventory") !== undefined;
   return managers.flatMap((each) => {
-    const kind = each.kind as Manager["kind"];
+    const kind = each.kind as keyof typeof MANAGER_KINDS;
     const owner = ownerOf(each);
     const isLabelled = owner !== undefined && idOf(owner) === idOf(nameOf(parent));
     const isListed = listed.has(refKey({ group: MANAGER_KINDS[kind].group, kind, ...nameOf(each) }));

@@ -3,23 +3,26 @@
 import { findReleases } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeObject } from "../../object/index.ts";
-import type { Term } from "../../runtime/index.ts";
-import { Elsewhere } from "../clone.ts";
+import { type Clone, Elsewhere } from "../clone.ts";
 import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts";
 import { idOf } from "../helm/releases.ts";
+import { packagingOf } from "../packaging.ts";
 import type { Copy, Manager, Unit, UnitInputs } from "../unit.ts";
+import { keyOf, type Requirement } from "../unit.ts";
 import { readByOthers } from "./declared-copies.ts";
 import { draftKustomization } from "./draft.ts";
 import { readKeys } from "./keys.ts";
-import { FLUX_CHARTS, helmOwnerOf } from "./own-objects.ts";
+import { FLUX_CHARTS, helmOwnerOf, isFluxKind, WORKING } from "./own-objects.ts";
+import { requireNoOtherDeclarer } from "./parent.ts";
 import { readsAddons } from "./reads-addons.ts";
 import { targetOf } from "./source.ts";
-import { nameOf, type Survey, type Surveyed, survey } from "./survey.ts";
+import { inventoryOf, nameOf, type Survey, type Surveyed, survey } from "./survey.ts";
+import { limitOf } from "./tenant.ts";
 import { copyNameOf, readVariables } from "./variables.ts";
 
 /** Reads Flux's Kustomizations. */
-export async function readKustomizations(cluster: ClusterObjects): Promise<readonly Unit[]> {
-  const found = await survey(cluster);
+export async function readKustomizations(cluster: ClusterObjects, clone: Clone): Promise<readonly Unit[]> {
+  const found = await survey(cluster, clone);
   return found.all.map((each) => unitOf(each, found));
 }
 
@@ -37,19 +40,17 @@ function unitOf(unit: Surveyed, found: Survey): Unit {
     ...{ kind: "Kustomization", namespace, name, children, inventory: kept },
     needs: listAt(object, "spec.dependsOn").map((each) => ({ kind: "Kustomization", ...targetOf(each, namespace) })),
     covers: [...children.filter(({ kind }) => waitsForAll || kind !== "Kustomization"), ...checked],
+    packaging: packagingOf({ kind: "Kustomization", namespace, name }),
+    requires: readersOfSources(unit, known),
+    check: () => check(object, found.cluster),
     inputs: () => inputsOf(unit, found),
     readsAddons: (clone, addons) => [readsAddons(unit, found, { clone, addons })],
-    draft: async (tools) => {
-      await requireNoGenerator(object, tools);
-      return draftKustomization(unit, found, tools);
-    },
+    draft: (tools) => draftKustomization(unit, found, tools),
   };
 }
 
 async function inputsOf(unit: Surveyed, found: Survey): Promise<UnitInputs> {
   const { object } = unit;
-  if (valueAt(object, "spec.kubeConfig") !== undefined)
-    throw new Elsewhere("it has a kubeConfig, so its objects are in another cluster");
   const keys = await readKeys(object, found);
   const copies: Copy[] = [...keys.copies, ...(await readVariables(object, found)).copies];
   // Its package declares these copies, and would wait if a take-over had to create them.
@@ -60,18 +61,43 @@ async function inputsOf(unit: Surveyed, found: Survey): Promise<UnitInputs> {
   return { sops: keys.sops, copies: [...new Map(copies.map((each) => [`${each.kind} ${each.name}`, each])).values()] };
 }
 
-/** A Kustomization that a chart or a ResourceSet generates would return after its deletion, and take its objects back. */
-async function requireNoGenerator(object: KubeObject, term: Term): Promise<void> {
-  const refuse = (generator: string): never => {
+/** See `Unit.check`. */
+async function check(object: KubeObject, cluster: ClusterObjects): Promise<string | undefined> {
+  if (valueAt(object, "spec.kubeConfig") !== undefined)
+    throw new Elsewhere("it has a kubeConfig, so its objects are in another cluster");
+  await requireNoOtherDeclarer(object, cluster);
+  const owner = helmOwnerOf(object);
+  const [release] = owner === undefined ? [] : await findReleases(owner, cluster.term);
+  if (owner && release && !FLUX_CHARTS.includes(release.newest.chart.metadata.name))
     throw new KeelsonError(
       "Refused",
-      `${generator} generates it, and would create it again: declare it in Git instead`,
+      `the Helm release ${idOf(owner)} generates it, and would create it again: declare it in Git instead`,
     );
-  };
-  const set = object.metadata.labels?.["resourceset.fluxcd.controlplane.io/name"];
-  if (set !== undefined) refuse(`the ResourceSet ${set}`);
-  const owner = helmOwnerOf(object);
-  const [release] = owner === undefined ? [] : await findReleases(owner, term);
-  if (owner && release && !FLUX_CHARTS.includes(release.newest.chart.metadata.name))
-    refuse(`the Helm release ${idOf(owner)}`);
+  const working = inventoryOf(object).find((ref) =>
+    WORKING.some(({ group, kind }) => ref.group === group && ref.kind === kind),
+  );
+  if (working !== undefined)
+    throw new KeelsonError(
+      "Refused",
+      `it declares the ${working.kind} ${idOf(working)}, which keeps working and would get no more edits from Git: move that to a Kustomization of its own`,
+    );
+  return limitOf(object, cluster);
+}
+
+/** No package has Flux's sources, so an edit of one, such as a new tag, would not reach a reader that stays. */
+function readersOfSources({ object }: Surveyed, managers: readonly KubeObject[]): readonly Requirement[] {
+  const sources = inventoryOf(object).filter(isFluxKind);
+  return managers.flatMap((each) => {
+    const reference = ["spec.sourceRef", "spec.chartRef", "spec.chart.spec.sourceRef"]
+      .map((path) => valueAt(each, path))
+      .find(Boolean);
+    const target = idOf(targetOf(reference, nameOf(each).namespace));
+    const source = sources.find((ref) => ref.kind === textAt(reference, "kind") && idOf(ref) === target);
+    const manager = { kind: each.kind === "HelmRelease" ? "HelmRelease" : "Kustomization", ...nameOf(each) } as const;
+    if (source === undefined || each === object) return [];
+    return {
+      manager,
+      why: `moves only together with ${keyOf(manager)}, whose ${source.kind} it declares and nothing else would update`,
+    };
+  });
 }

@@ -5,12 +5,14 @@ import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { documentsOf } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, type KubeObject } from "../../object/index.ts";
 import { substituteObject, substituteText } from "../../source/index.ts";
+import { readEach } from "../argo-cd/reading.ts";
 import { type SecretTest, secretTest } from "../credentials.ts";
 import { type ClusterObjects, listAt, mappingAt, textAt, valueAt } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
+import { publicTest } from "../public-text.ts";
 import type { Copy } from "../unit.ts";
 import { hasFluxKind } from "./own-objects.ts";
-import { nameOf, ownerOf, type Survey } from "./survey.ts";
+import { inventoryOf, nameOf, ownerOf, type Survey } from "./survey.ts";
 
 /** A ConfigMap or Secret that Flux reads. */
 export interface Original extends ReleaseName {
@@ -43,7 +45,7 @@ export function originalsOf(kustomization: KubeObject): readonly (Original & { r
 }
 
 /** @throws KeelsonError `NotFound` if a reference that is not optional names no object */
-export async function readVariables(object: KubeObject, { cluster }: Survey): Promise<UnitVariables> {
+export async function readVariables(object: KubeObject, { cluster, clone }: Survey): Promise<UnitVariables> {
   const copies: Copy[] = [];
   const references: JsonObject[] = [];
   const notes: string[] = [];
@@ -62,8 +64,14 @@ export async function readVariables(object: KubeObject, { cluster }: Survey): Pr
       );
   }
   const inline = mappingAt(object, "spec.postBuild.substitute");
-  const known = secretsAmong(await inheritedVariables([object], cluster));
-  const isSecret = secretTest({ manifests: [], values: inline, known });
+  const inherited = await inheritedVariables([object], cluster);
+  const configMaps = inventoryOf(object).filter(({ group, kind }) => group === "" && kind === "ConfigMap");
+  const isPublic = publicTest({
+    clone: await clone.clearText(),
+    objects: await readEach(configMaps, cluster),
+    variables: inherited.flatMap(({ isSecret, text }) => (isSecret ? [] : text)),
+  });
+  const isSecret = secretTest({ manifests: [], values: inline, known: secretsAmong(inherited), isPublic });
   const secret = Object.entries(inline).filter(([name, value]) => isSecret(value, [name]));
   if (secret.length > 0) {
     // The last reference wins over the others, as inline variables do.

@@ -1,28 +1,41 @@
 // Reads a release's declaration from its Flux HelmRelease (helm.toolkit.fluxcd.io, v2 and its betas).
 
-import { MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
-import { fieldOf, isJsonObject, type JsonObject, type KubeObject, leavesOf } from "../../object/index.ts";
-import { mergeValues, type PackagePatch, valueIn, withTarget } from "../../source/index.ts";
+import { type HelmRevision, MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import {
+  fieldOf,
+  isJsonObject,
+  type JsonObject,
+  type KubeObject,
+  leavesOf,
+  parseApiVersion,
+} from "../../object/index.ts";
+import type { PackagePatch } from "../../source/index.ts";
 import {
   type ClusterObjects,
   type Controller,
   type Declaration,
   listAt,
   mappingAt,
-  type SecretKey,
   textAt,
+  type ValuesKey,
   valueAt,
 } from "../declaration.ts";
 import { derivedTest, keysIn } from "../derived-text.ts";
+import { targetOfRef } from "../flux/counterparts.ts";
 import { sourcePathOf, targetOf } from "../flux/source.ts";
 import { type Inherited, inheritedVariables, secretsAmong } from "../flux/variables.ts";
-import { formatValues, parseValues } from "../values-text.ts";
+import { fluxRules, ignorePatches } from "../ignored-fields.ts";
+import { formatValues, parseDocuments } from "../values-text.ts";
 import { type ChartInSource, inRepository } from "./chart.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 
+/** Matches a hook that only `helm test` runs. */
+const TEST_HOOK = /helm\.sh\/hook"?:\s*["']?test[\w-]*["']?\s*(?:$|[,}])/m;
+
 /** The declaration of a release; undefined if no HelmRelease manages it. */
 export async function fluxDeclaration(
-  release: ReleaseName,
+  release: ReleaseName & { readonly revision: HelmRevision },
   cluster: ClusterObjects,
 ): Promise<(Declaration & ChartInSource) | undefined> {
   // A HelmRelease with a kubeConfig installs into another cluster.
@@ -34,29 +47,21 @@ export async function fluxDeclaration(
     listAt(list, "spec.dependsOn").map((each) => idOf(targetOf(each, list.metadata.namespace ?? "")));
   const byId = new Map(all.map((each) => [idOf(targetOf(each.metadata, "")), each]));
   const missing = named(object).filter((id) => !byId.has(id));
-  const account = textAt(object, "spec.serviceAccountName");
-  const { configMaps, ...values } = await valuesOf(object, cluster);
-  // Another Kustomization may have substituted its variables into a ConfigMap.
-  const variables = await inheritedVariables([object, ...configMaps], cluster);
-  const spec = specOf(object);
+  const variables = await inheritedVariables([object], cluster);
+  const spec = specOf(object, release.revision);
+  const ownPatches = ignorePatches(fluxRules(listAt(object, "spec.driftDetection.ignore")));
+  const openValues = mappingAt(object, "spec.values");
   return {
     controller: { kind: "HelmRelease", ...own, ...sourceChartOf(object) },
     ...(await chartOf(object, cluster)),
-    ...values,
+    ...{ object, openValues, ownPatches, valuesKeys: valuesKeysOf(object) },
+    variables: variables.flatMap(({ isSecret, text }) => (isSecret ? [] : text)),
     substituted: secretsAmong(variables),
     dependencies: named(object).flatMap((id) => [byId.get(id) ?? []].flat().map(releaseOfHelmRelease)),
-    spec,
+    spec: ownPatches.length === 0 ? spec : { ...spec, patches: [...(spec.patches ?? []), ...ownPatches] },
     notes: [
-      ...describeCopied(configMaps, usedIn([values.openValues, spec.patches, spec.images], variables)),
+      ...describeCopied(usedIn([openValues, spec.patches, spec.images], variables)),
       ...missing.map((id) => `its dependency on the HelmRelease ${id}, which does not exist, is left out`),
-      ...(listAt(object, "spec.driftDetection.ignore").length === 0
-        ? []
-        : ["driftDetection.ignore does not carry over: add keelson.dev/ignore-fields to those objects with a patch"]),
-      ...(account === ""
-        ? []
-        : [
-            `serviceAccountName ${account} does not carry over: its objects and hooks are applied with Keelson's own permissions`,
-          ]),
     ],
   };
 }
@@ -68,12 +73,9 @@ function usedIn(value: unknown, variables: readonly Inherited[]): readonly strin
   return [...new Set(variables.filter(isUsed).map(({ name }) => name))].sort();
 }
 
-function describeCopied(configMaps: readonly KubeObject[], variables: readonly string[]): readonly string[] {
-  const ids = [...new Set(configMaps.map(({ metadata }) => idOf(targetOf(metadata, ""))))];
-  const named = (what: string, names: readonly string[]): readonly string[] =>
-    names.length === 0 ? [] : [`the ${what}${names.length > 1 ? "s" : ""} ${names.join(", ")}`];
-  const sources = [...named("ConfigMap", ids), ...named("variable", variables)].join(" and ");
-  if (sources === "") return [];
+function describeCopied(variables: readonly string[]): readonly string[] {
+  if (variables.length === 0) return [];
+  const sources = `the variable${variables.length > 1 ? "s" : ""} ${variables.join(", ")}`;
   return [
     `its package has today's values of ${sources}, and later edits there do not reach the release: edit the package's files instead, or the Secret that has its secret values`,
   ];
@@ -120,44 +122,31 @@ async function chartOf(
   return { charts: [], hasOtherDefaults, chartHint, inSource };
 }
 
-/** The values of ConfigMaps count as the HelmRelease's own, so they move into the package. */
-async function valuesOf(
-  { spec, metadata: { namespace = "" } }: KubeObject,
-  cluster: ClusterObjects,
-): Promise<Pick<Declaration, "openValues" | "secretKeys"> & { readonly configMaps: readonly KubeObject[] }> {
-  const configMaps: KubeObject[] = [];
-  const secretKeys: SecretKey[] = [];
-  let [files, targets]: [JsonObject, { path: string; value: unknown }[]] = [{}, []];
-  for (const reference of listAt(spec, "valuesFrom")) {
-    const key = {
-      ...targetOf(reference, namespace),
-      valuesKey: textAt(reference, "valuesKey") || "values.yaml",
-      targetPath: textAt(reference, "targetPath") || undefined,
-      isOptional: fieldOf(reference, "optional") === true,
-      isLiteral: fieldOf(reference, "literal") === true,
-    };
-    if (textAt(reference, "kind") !== "ConfigMap") {
-      secretKeys.push(key);
-      continue;
-    }
-    const configMap = await cluster.get({ group: "", kind: "ConfigMap" }, key);
-    const text = fieldOf(configMap?.data, key.valuesKey);
-    if (configMap === undefined || typeof text !== "string") continue;
-    configMaps.push(configMap);
-    if (key.targetPath === undefined) files = mergeValues(files, parseValues(text) ?? {});
-    else targets = [...targets, { path: key.targetPath, value: key.isLiteral ? text : valueIn(text) }];
-  }
-  return {
-    configMaps,
-    secretKeys,
-    openValues: targets.reduce(withTarget, mergeValues(files, mappingAt(spec, "values"))),
-  };
+function valuesKeysOf({ spec, metadata: { namespace = "" } }: KubeObject): readonly ValuesKey[] {
+  return listAt(spec, "valuesFrom").map((reference) => ({
+    ...targetOf(reference, namespace),
+    kind: textAt(reference, "kind") === "ConfigMap" ? "ConfigMap" : "Secret",
+    valuesKey: textAt(reference, "valuesKey") || "values.yaml",
+    targetPath: textAt(reference, "targetPath") || undefined,
+    isOptional: fieldOf(reference, "optional") === true,
+    isLiteral: fieldOf(reference, "literal") === true,
+  }));
 }
 
-function specOf({ spec }: KubeObject): Declaration["spec"] {
+function specOf({ spec }: KubeObject, revision: HelmRevision): Declaration["spec"] {
   const renderers = listAt(spec, "postRenderers").map((each) => fieldOf(each, "kustomize"));
-  const patches = [...renderers.flatMap(patchesOf), ...commonPatch(mappingAt(spec, "commonMetadata"))];
+  const written = [...renderers.flatMap(patchesOf), ...commonPatch(mappingAt(spec, "commonMetadata"))];
   const images = renderers.flatMap((each) => listAt(each, "images")).filter(isJsonObject);
+  const sparesHooks = skipsHooks(textAt(spec, "postRenderStrategy"), revision);
+  const patches = sparesHooks ? written.flatMap(withoutHooks) : written;
+  const inHook = images.find(({ name }) =>
+    revision.hooks.some(({ manifest }) => !TEST_HOOK.test(manifest) && manifest.includes(String(name))),
+  );
+  if (sparesHooks && inHook !== undefined)
+    throw new KeelsonError(
+      "Refused",
+      `its post-renderers change the image ${inHook.name} everywhere but in hooks (postRenderStrategy: nohooks), and a package would change hooks too: set that image in its values or with a patch`,
+    );
   const installsCrds = (textAt(spec, "install.crds") || (valueAt(spec, "install.skipCRDs") ? "Skip" : "")) !== "Skip";
   const skipsSchema = ["install", "upgrade"].some(
     (action) => valueAt(spec, `${action}.disableSchemaValidation`) === true,
@@ -166,9 +155,34 @@ function specOf({ spec }: KubeObject): Declaration["spec"] {
     ...(patches.length > 0 && { patches }),
     ...(images.length > 0 && { images }),
     ...(valueAt(spec, "upgrade.disableHooks") === true && { hooks: "Skip" }),
+    ...(valueAt(spec, "uninstall.disableHooks") === true && { deleteHooks: "Skip" }),
     ...(!installsCrds && !textAt(spec, "upgrade.crds").startsWith("Create") && { crds: "Skip" }),
     ...(skipsSchema && { schemaValidation: "Skip" }),
   };
+}
+
+/** The default depends on Flux's version. Flux adds its labels as a post-renderer too, so they show what it does. */
+function skipsHooks(strategy: string, { manifest, hooks }: HelmRevision): boolean {
+  const isLabelled = (text: string): boolean => text.includes("helm.toolkit.fluxcd.io/name");
+  if (strategy !== "") return strategy === "nohooks";
+  return isLabelled(manifest) && hooks.some((hook) => !isLabelled(hook.manifest));
+}
+
+/** A patch without a target names its object, in each of its documents. */
+function withoutHooks({ patch = "", target }: PackagePatch): readonly PackagePatch[] {
+  const sparing = (own: JsonObject): JsonObject => ({
+    ...own,
+    annotationSelector: [own.annotationSelector || [], "!helm.sh/hook"].flat().join(","),
+  });
+  if (target !== undefined) return [{ target: sparing(target), patch }];
+  return parseDocuments(patch).map((each) => {
+    const ref = {
+      ...targetOf(fieldOf(each, "metadata"), ""),
+      kind: textAt(each, "kind"),
+      group: parseApiVersion(textAt(each, "apiVersion")).group,
+    };
+    return { target: sparing(targetOfRef(ref)), patch: formatValues(each) };
+  });
 }
 
 /** The patches of a post-renderer. `patchesStrategicMerge` and `patchesJson6902` are fields of the beta versions. */

@@ -1,7 +1,9 @@
 import type { HelmRelease, HelmRevision } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import type { Clone } from "../clone.ts";
 import { type ClusterObjects, type Declaration, UNDECLARED } from "../declaration.ts";
 import { FLUX_CHARTS } from "../flux/own-objects.ts";
+import { isDeclaredInGit } from "../flux/parent.ts";
 import { fluxDeclaration } from "./helm-release.ts";
 import { k3sDeclaration } from "./k3s.ts";
 import type { ListedRelease, ReleaseName } from "./releases.ts";
@@ -21,13 +23,22 @@ export interface Installed extends ReleaseName {
  *
  * @throws KeelsonError if the release cannot be imported
  */
-export async function readInstalled(listed: ListedRelease, cluster: ClusterObjects): Promise<Installed> {
+export async function readInstalled(
+  listed: ListedRelease,
+  { cluster, clone }: { readonly cluster: ClusterObjects; readonly clone: Clone },
+): Promise<Installed> {
   if ("problem" in listed) throw new KeelsonError("Unreadable", listed.problem);
   const { deployed: revision, newest } = listed.release;
   if (revision === undefined)
     throw new KeelsonError("Refused", `it is ${newest.info.status}, and no revision of it is deployed`);
   if (FLUX_CHARTS.includes(revision.chart.metadata.name))
     throw new KeelsonError("Refused", "it installs Flux, so its package would bring Flux back");
-  const declared = (await fluxDeclaration(listed, cluster)) ?? (await k3sDeclaration(listed, cluster)) ?? UNDECLARED;
-  return { ...listed, revision, declared, values: await splitValues(revision, declared, cluster) };
+  const declared =
+    (await fluxDeclaration({ ...listed, revision }, cluster)) ?? (await k3sDeclaration(listed, cluster)) ?? UNDECLARED;
+  const isFromGit = declared.object !== undefined && (await isDeclaredInGit(declared.object, cluster, clone));
+  const values = await splitValues(revision, declared, {
+    cluster,
+    clearText: isFromGit ? await clone.clearText() : undefined,
+  });
+  return { ...listed, revision, declared, values };
 }

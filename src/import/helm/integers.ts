@@ -3,7 +3,7 @@
 
 import { wholeNumbersIn } from "../../render/index.ts";
 import { mergeValues } from "../../source/index.ts";
-import type { Comparison } from "./package.ts";
+import type { Compared } from "../unit.ts";
 import type { SplitValues } from "./values.ts";
 
 /** From here on, a template prints a float as `1e+06`. */
@@ -12,7 +12,7 @@ const LONG = 1_000_000;
 const MAX_SINGLE_ATTEMPTS = 12;
 
 /** A choice of `spec.integers`, and how the package then compares with its release. */
-export interface Attempt extends Comparison {
+export interface Attempt extends Compared {
   readonly integers: readonly string[];
 }
 
@@ -22,7 +22,7 @@ export interface Attempt extends Comparison {
  */
 export async function chooseIntegers(
   { plain, overriding }: SplitValues,
-  compare: (integers: readonly string[]) => Promise<Comparison>,
+  compare: (integers: readonly string[]) => Promise<Compared>,
 ): Promise<Attempt> {
   const numbers = wholeNumbersIn(mergeValues(plain, overriding));
   const long = numbers.flatMap(({ path, value }) => (value >= LONG || value <= -LONG ? path : []));
@@ -45,6 +45,6 @@ export async function chooseIntegers(
   return best;
 }
 
-function faultsOf({ next }: Comparison): number {
+function faultsOf({ next }: Compared): number {
   return next?.kind === "renders" ? next.changes.length : Number.POSITIVE_INFINITY;
 }

@@ -26,8 +26,9 @@ export async function k3sDeclaration(release: ReleaseName, cluster: ClusterObjec
     controller: { kind: "HelmChart", ...own },
     ...chartOf(object.spec),
     openValues: set.reduce<JsonObject>(withTarget, files.reduce(mergeValues)),
-    secretKeys: secrets.flatMap((secret) =>
+    valuesKeys: secrets.flatMap((secret) =>
       listAt(secret, "keys").map((key) => ({
+        kind: "Secret" as const,
         namespace: own.namespace,
         name: textAt(secret, "name"),
         valuesKey: String(key),

@@ -6,7 +6,7 @@ import { fieldOf, isJsonObject, type KubeObject, parseApiVersion } from "../../o
 import type { Term } from "../../runtime/index.ts";
 import type { PackagePatch } from "../../source/index.ts";
 import { type ClusterObjects, textAt } from "../declaration.ts";
-import { idOfRelease } from "../entry.ts";
+import type { Requirement } from "../unit.ts";
 import { formatValues, parseDocuments } from "../values-text.ts";
 import type { Installed } from "./installed.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
@@ -43,16 +43,17 @@ export async function readNesting(installed: Installed, cluster: ClusterObjects,
   };
 }
 
-/** The releases that this one cannot move without, by the ids of their entries, each with the reason. */
-export function linksOf({ parent, children }: Nesting): ReadonlyMap<string, string> {
-  const link = (other: ReleaseName, why: string): readonly [string, string] => [
-    idOfRelease(other),
-    `moves only together with ${idOf(other)}, ${why}`,
-  ];
-  return new Map([
+/** The releases that this one cannot move without. */
+export function linksOf({ parent, children }: Nesting): readonly Requirement[] {
+  const link = (other: ReleaseName, why: string): Requirement => ({
+    manager: { ...other, kind: "Release" },
+    why: `moves only together with ${idOf(other)}, ${why}`,
+    isVital: true,
+  });
+  return [
     ...(parent === undefined ? [] : [link(parent, "whose chart renders its HelmRelease")]),
     ...children.map((child) => link(child, "whose HelmRelease its chart renders")),
-  ]);
+  ];
 }
 
 async function parentOf(

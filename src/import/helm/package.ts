@@ -1,31 +1,70 @@
-// Builds a release's package, and compares it with the cluster before it is written.
+// Builds a release's package.
 
-import { type OtherManager, previewTakeOver } from "../../controllers/addon/index.ts";
-import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { fieldOf, formatPath, type JsonObject, leavesOf } from "../../object/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import { equalJson, formatPath, leavesOf } from "../../object/index.ts";
 import { ORIGIN_ANNOTATION } from "../../operations/index.ts";
-import { type RenderSettings, readChartArchive } from "../../render/index.ts";
-import type { Term } from "../../runtime/index.ts";
+import { readChartArchive, unmatchedEntries } from "../../render/index.ts";
 import { type PackagePatch, withSubcharts } from "../../source/index.ts";
 import { isEmpty, valuesFile } from "../draft-files.ts";
-import { type Opening, type PackagePlace, withoutDraftFolder, withPackage } from "../open-package.ts";
-import type { Draft } from "../unit.ts";
-import { parseDocuments, parseValues } from "../values-text.ts";
+import { patchHasSecret } from "../patch-secrets.ts";
+import type { Compared, Draft, Drafted, DraftTools } from "../unit.ts";
+import { hasSchema, SKIPS_SCHEMA } from "../values-schema.ts";
+import { parseValues } from "../values-text.ts";
 import type { FoundChart } from "./chart.ts";
+import { type ChartSearch, findChart } from "./chart.ts";
 import type { Installed } from "./installed.ts";
+import { type Attempt, chooseIntegers } from "./integers.ts";
 
 /** The parts of a package. */
-export interface Parts {
+interface Parts {
   readonly installed: Installed;
   readonly chart: FoundChart;
   /** See `spec.integers`. */
   readonly integers?: readonly string[];
   /** The entries of `patches` and `images` to leave out, as `unmatchedEntries` names them. */
   readonly without?: readonly string[];
+  readonly skipsSchema?: boolean;
 }
 
-/** The package of a release. */
-export function draftOf({ installed, chart, integers, without = [] }: Parts): Draft {
+/** Finds a release's chart, and chooses the package that renders most like the release. */
+export async function draftRelease(
+  installed: Installed,
+  tools: DraftTools & { readonly search: Omit<ChartSearch, "folder"> },
+): Promise<Drafted> {
+  const { revision, declared, values } = installed;
+  const chart = await findChart(revision, declared, { ...tools.search, folder: tools.folderOf() });
+  requireOpenDefaults({ installed, chart });
+  const compare = (parts: Partial<Parts>): Promise<Compared> => tools.compare(draftOf({ installed, chart, ...parts }));
+  const choose = async (skipsSchema: boolean): Promise<Attempt & { readonly skipsSchema: boolean }> => ({
+    ...(await chooseIntegers(values, (integers) => compare({ integers, skipsSchema }))),
+    skipsSchema,
+  });
+  const checked = await choose(false);
+  // The release runs with these values, so its own Helm has accepted them.
+  const unchecked = checked.next?.kind !== "renders" && hasSchema([chart.archive]) ? await choose(true) : undefined;
+  const { integers, skipsSchema, next } = unchecked?.next?.kind === "renders" ? unchecked : checked;
+  const without = await idleEntries(next, (each) => compare({ integers, skipsSchema, without: each }));
+  const idle =
+    without.length === 0 ? [] : [`its post-renderers' ${without.join(", ")} match nothing, and are left out`];
+  return {
+    packages: [draftOf({ installed, chart, integers, skipsSchema, without })],
+    notes: [...idle, ...(skipsSchema ? [SKIPS_SCHEMA] : [])],
+    differences: omittedPatches(installed),
+  };
+}
+
+/** Flux accepts a patch or an image that matches nothing, and `keelson lint` does not. A part of such a patch may match. */
+async function idleEntries(
+  next: Compared["next"],
+  compareWithout: (entries: readonly string[]) => Promise<Compared>,
+): Promise<readonly string[]> {
+  const entries = next?.kind === "renders" ? [...new Set(unmatchedEntries(next.warnings))] : [];
+  if (next?.kind !== "renders" || entries.length === 0) return [];
+  const { next: other } = await compareWithout(entries);
+  return other?.kind === "renders" && equalJson(other.changes, next.changes) ? entries : [];
+}
+
+function draftOf({ installed, chart, integers, without = [], skipsSchema }: Parts): Draft {
   const { name, namespace, values, declared } = installed;
   const valuesFiles = [
     ...(isEmpty(chart.defaults) ? [] : [valuesFile("defaults.yaml", chart.defaults)]),
@@ -40,12 +79,21 @@ export function draftOf({ installed, chart, integers, without = [] }: Parts): Dr
     values: values.overriding,
     integers,
     ...declared.spec,
+    ...(skipsSchema && { schemaValidation: "Skip" }),
     patches: open?.filter((_, at) => !without.includes(`patches[${at}]`)),
     images: declared.spec.images?.filter((_, at) => !without.includes(`images[${at}]`)),
   };
   const annotations = { [ORIGIN_ANNOTATION]: chart.origin };
   const files = [chart.archive, ...valuesFiles];
-  return { namespace, annotations, spec, files, secretValues: values.secret, hiddenKeys: values.hiddenKeys };
+  return {
+    namespace,
+    annotations,
+    spec,
+    files,
+    secretValues: values.secret,
+    hiddenKeys: values.hiddenKeys,
+    isSecretOverriding: values.isSecretOverriding,
+  };
 }
 
 /**
@@ -54,7 +102,7 @@ export function draftOf({ installed, chart, integers, without = [] }: Parts): Dr
  *
  * @throws KeelsonError `Refused` if a secret default is not in the chart
  */
-export function requireOpenDefaults({ installed, chart: { archive, defaults } }: Parts): void {
+function requireOpenDefaults({ installed, chart: { archive, defaults } }: Parts): void {
   const secrets = leavesOf(defaults).filter(({ keys, value }) => installed.values.isSecret(value, keys));
   if (secrets.length === 0) return;
   const files = [...withSubcharts(readChartArchive(archive.bytes, archive.path))];
@@ -65,60 +113,13 @@ export function requireOpenDefaults({ installed, chart: { archive, defaults } }:
   throw new KeelsonError("Refused", message);
 }
 
-/** How a package compares with its release. */
-export interface Comparison extends Partial<Pick<Awaited<ReturnType<typeof previewTakeOver>>, "next">> {
-  /** How it differs from the release and the cluster. Empty if the take-over changes nothing. */
-  readonly differences: readonly string[];
-  /** The managers that the take-over would wait for. */
-  readonly managers: readonly OtherManager[];
-  /** The objects that are not ready, as `KIND NAME`. */
-  readonly unready?: readonly string[];
-}
-
-/** Compares a package with the release and the cluster, as its take-over and its next upgrade would. */
-export async function compare(
-  { release }: Installed,
-  place: PackagePlace,
-  context: Term & Opening & { readonly helm: RenderSettings },
-): Promise<Comparison> {
-  try {
-    const { reasons, managers, unready, next } = await withPackage(place, context, (found) =>
-      previewTakeOver(release, found, { ...context, settings: context.helm }),
-    );
-    const shown = next?.kind === "fails" ? { ...next, message: withoutDraftFolder(next.message) } : next;
-    return { differences: reasons, managers, unready, next: shown };
-  } catch (error) {
-    if (!isKeelsonError(error) || isAborted(error)) throw error;
-    return { differences: [`cannot be compared with the package: ${withoutDraftFolder(error.message)}`], managers: [] };
-  }
-}
-
 /** A difference for each patch that the package lacks, because it has a secret. */
-export function omittedPatches(installed: Installed): readonly string[] {
+function omittedPatches(installed: Installed): readonly string[] {
   return (installed.declared.spec.patches ?? []).flatMap((patch, at) =>
     hasSecret(patch, installed) ? `has a secret in the post-renderers' patch ${at + 1}, which is left out` : [],
   );
 }
 
-function hasSecret({ patch = "", target }: PackagePatch, { values }: Installed): boolean {
-  return parseDocuments(patch).some((content) => {
-    const isOfSecret = (target?.kind ?? fieldOf(content, "kind")) === "Secret";
-    // Names and operations are no values, so they are not compared with the content of Secrets.
-    const changes = Array.isArray(content)
-      ? content.map((each) => ({ [String(fieldOf(each, "path"))]: fieldOf(each, "value") }))
-      : [
-          {
-            ...(content as JsonObject),
-            apiVersion: null,
-            kind: null,
-            metadata: withoutName(fieldOf(content, "metadata")),
-          },
-        ];
-    const keys = changes.flatMap((each) => Object.keys(each));
-    return (isOfSecret && keys.some((key) => /^\/?(?:data|stringData)\b/.test(key))) || values.isSecret(changes, []);
-  });
-}
-
-function withoutName(metadata: unknown): JsonObject {
-  return { labels: fieldOf(metadata, "labels"), annotations: fieldOf(metadata, "annotations") };
+function hasSecret(patch: PackagePatch, { values, declared }: Installed): boolean {
+  return !declared.ownPatches?.includes(patch) && patchHasSecret(patch, values.isSecret);
 }

@@ -4,16 +4,20 @@ import { type HelmRevision, SYSTEM_NAMESPACE } from "../../controllers/addon/ind
 import { equalJson, fieldOf, isJsonObject, type JsonObject, parseJson, stringifyJson } from "../../object/index.ts";
 import { mergeValues, type ValuesReference, valueIn, withTarget } from "../../source/index.ts";
 import { type SecretTest, secretTest } from "../credentials.ts";
-import type { ClusterObjects, Declaration, SecretKey } from "../declaration.ts";
+import type { ClusterObjects, Declaration, ValuesKey } from "../declaration.ts";
 import { derivedTest, keysIn } from "../derived-text.ts";
-import { parseValues } from "../values-text.ts";
+import { publicTest } from "../public-text.ts";
+import type { Copy } from "../unit.ts";
+import { parseDocuments, parseValues } from "../values-text.ts";
 import { idOf, type ReleaseName } from "./releases.ts";
 
-/** A Secret that a package keeps reading, from a copy in `keelson-system`. */
+/** A Secret or ConfigMap that a package keeps reading, from a copy in `keelson-system`. */
 export interface KeptReference {
   readonly source: ReleaseName;
   readonly reference: ValuesReference;
   readonly text: string;
+  /** It has all keys, as other packages may need them. */
+  readonly copy: Copy;
 }
 
 /** A release's values, by where the package keeps them. */
@@ -36,13 +40,16 @@ interface Leaf {
   readonly value: unknown;
 }
 
-/** Splits the values that Helm has stored, which are the result of merging all of the controller's sources. */
+/**
+ * Splits the values that Helm has stored, which are the result of merging all of the controller's sources. `clearText` is
+ * that of the clone, for a release that Git declares.
+ */
 export async function splitValues(
   revision: HelmRevision,
   declared: Declaration,
-  cluster: ClusterObjects,
+  { cluster, clearText }: { readonly cluster: ClusterObjects; readonly clearText: string | undefined },
 ): Promise<SplitValues> {
-  const { references, notes } = await readReferences(declared.secretKeys, cluster);
+  const { references, notes } = await readReferences(declared.valuesKeys, cluster);
   const targets = references.filter(({ reference }) => reference.targetPath !== undefined);
   const files = references.filter((each) => !targets.includes(each)).map(({ text }) => parseValues(text) ?? {});
   // A value with a `targetPath` wins over all others, also in a list, so it is removed from every layer.
@@ -52,25 +59,45 @@ export async function splitValues(
   };
   const provided = files.reduce(mergeValues, {});
   const [repeated, open] = [provided, declared.openValues].map(withoutTargets);
-  const known = [...declared.substituted, ...targets.map(({ text }) => String(valueIn(text)))];
-  const isSecret = secretTest({
-    manifests: [revision, ...revision.hooks].map(({ manifest }) => manifest),
-    values: revision.config,
-    known,
-  });
+  const isOfSecret = ({ reference }: KeptReference): boolean => reference.kind === "Secret";
+  const known = [...declared.substituted, ...targets.filter(isOfSecret).map(({ text }) => String(valueIn(text)))];
+  const manifests = [revision, ...revision.hooks].map(({ manifest }) => manifest);
+  const inChart = [...revision.chart.templates, ...revision.chart.files].map(({ data }) =>
+    Buffer.from(data, "base64").toString(),
+  );
+  const ofConfigMaps = references.filter((each) => !isOfSecret(each)).map(({ text }) => text);
+  const isPublic =
+    clearText === undefined
+      ? undefined
+      : publicTest({
+          clone: clearText,
+          files: [...inChart, stringifyJson(revision.chart.values), ...ofConfigMaps],
+          objects: manifests.flatMap(parseDocuments),
+          variables: declared.variables ?? [],
+        });
+  const isSecret = secretTest({ manifests, values: revision.config, known, isPublic });
   const at = (values: unknown, { keys }: Leaf): unknown => keys.reduce(fieldOf, values);
   const isOpen = (leaf: Leaf): boolean => equalJson(at(open, leaf), leaf.value);
   const isProvided = (leaf: Leaf): boolean => at(provided, leaf) !== undefined;
+  const isRepeated = (leaf: Leaf): boolean => equalJson(at(repeated, leaf), leaf.value);
+  // The controller's own values win over a later edit of a reference too. One that a Secret has stays out of the files.
+  const inSecrets = references
+    .filter((each) => isOfSecret(each) && !targets.includes(each))
+    .map(({ text }) => parseValues(text));
+  const isInSecret = (leaf: Leaf): boolean =>
+    isRepeated(leaf) && inSecrets.some((each) => at(each, leaf) !== undefined);
   const own = leavesIn(withoutTargets(revision.config), []).filter(
-    (leaf) => !equalJson(at(repeated, leaf), leaf.value) && (!isProvided(leaf) || isOpen(leaf)),
+    (leaf) => !isProvided(leaf) || (isOpen(leaf) && !isInSecret(leaf)),
   );
+  const overrides = (leaf: Leaf): boolean => isProvided(leaf) || (files.length > 0 && isOpen(leaf));
   // A value that no open source explains came from a Secret, even if that Secret has since changed or been deleted.
-  const isFromSecret = (leaf: Leaf): boolean => declared.secretKeys.length > 0 && !isOpen(leaf);
+  const isFromSecret = (leaf: Leaf): boolean =>
+    declared.valuesKeys.some(({ kind }) => kind === "Secret") && !isOpen(leaf);
   const secret = own.filter((leaf) => isFromSecret(leaf) || isSecret(leaf.value, leaf.keys));
   const plain = own.filter((leaf) => !secret.includes(leaf));
   return {
-    plain: treeOf(plain.filter((leaf) => !isProvided(leaf))),
-    overriding: treeOf(plain.filter(isProvided)),
+    plain: treeOf(plain.filter((leaf) => !overrides(leaf))),
+    overriding: treeOf(plain.filter(overrides)),
     secret: treeOf(secret),
     hiddenKeys: keysIn(treeOf(secret)).filter(derivedTest(known)),
     isSecretOverriding: secret.some(isProvided),
@@ -91,25 +118,26 @@ export function pathsOf(values: JsonObject, hidden: readonly string[]): readonly
 }
 
 async function readReferences(
-  keys: readonly SecretKey[],
+  keys: readonly ValuesKey[],
   cluster: ClusterObjects,
 ): Promise<Pick<SplitValues, "references" | "notes">> {
   const [references, notes]: [KeptReference[], string[]] = [[], []];
-  for (const { namespace, name, valuesKey, targetPath, isOptional, isLiteral } of keys) {
+  for (const { kind, namespace, name, valuesKey, targetPath, isOptional, isLiteral } of keys) {
     const source = { namespace, name };
-    const text = (await cluster.data("Secret", source)).get(valuesKey);
+    const data = await cluster.data(kind, source);
+    const text = data.get(valuesKey);
     const isUsable = (each: string): boolean =>
       targetPath === undefined
         ? each.trim() !== "" && parseValues(each) !== undefined
         : !isLiteral || valueIn(each) === each;
     if (text !== undefined && isUsable(text)) {
-      // The copy's name has the namespace, because Secrets of several namespaces may have the same name.
+      // The copy's name has the namespace, because objects of several namespaces may have the same name.
       const copy = namespace === SYSTEM_NAMESPACE ? name : `${namespace}.${name}`;
-      const reference = { kind: "Secret", name: copy, valuesKey, ...(targetPath && { targetPath }) } as const;
-      references.push({ source, reference, text });
+      const reference = { kind, name: copy, valuesKey, ...(targetPath && { targetPath }) } as const;
+      references.push({ source, reference, text, copy: { kind, name: copy, of: idOf(source), data } });
     } else if (text !== undefined || isOptional !== true) {
       const why = text === undefined ? "is missing" : "is not usable in valuesFrom";
-      notes.push(`${valuesKey} of the Secret ${idOf(source)} ${why}, so its values are taken from the release`);
+      notes.push(`${valuesKey} of the ${kind} ${idOf(source)} ${why}, so its values are taken from the release`);
     }
   }
   return { references, notes };

@@ -1,0 +1,134 @@
+// What a Kustomization or HelmRelease did with later commits, its package does too, or it stays with Flux.
+
+import { describe, expect, it } from "vitest";
+import type { Imported, ImportReport } from "../import/index.ts";
+import { documentsOf } from "../manifest/index.ts";
+import type { JsonObject, KubeObject } from "../object/index.ts";
+import { FLUX, type FluxSite, fluxSite, kustomization, LACKS_FLUX, objectOf } from "./import-flux.case.ts";
+
+const IN_FLUX = { namespace: FLUX };
+
+function map(name: string, data: JsonObject = {}, metadata: JsonObject = {}): KubeObject {
+  return objectOf("ConfigMap", name, { metadata, data });
+}
+
+function helmRelease(spec: JsonObject, metadata: JsonObject = {}): KubeObject {
+  const chart = { spec: { chart: "web", sourceRef: { kind: "GitRepository", name: "site" } } };
+  return objectOf("HelmRelease", "web", { metadata, spec: { chart, ...spec } });
+}
+
+/** A site with the release `web`, whose ConfigMap has the length of the value `v`. */
+async function withRelease(value: string, files: Parameters<typeof fluxSite>[0] = {}): Promise<FluxSite> {
+  const site = await fluxSite({
+    "web/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n",
+    "web/templates/a.yaml": map("web", { length: "{{ len .Values.v }}" }),
+    "web/templates/wipe.yaml": map("wipe", {}, { annotations: { "helm.sh/hook": "pre-delete" } }),
+    ...files,
+  });
+  await site.exec("helm", "install", "web", "./web", "-n", FLUX, `--set=v=${value}`, "--disable-openapi-validation");
+  return site;
+}
+
+async function resultOf(site: FluxSite, name: string): Promise<Imported | undefined> {
+  const { releases, units = [] }: ImportReport = JSON.parse((await site.run("import -o json")).out);
+  return [...releases, ...units].find((each) => each.name === name);
+}
+
+async function handOverRelease(site: FluxSite): Promise<void> {
+  await site.put(objectOf("HelmRelease", "web", { spec: { suspend: true } }), "flux");
+  await site.run(`adopt helm/web DIR -n ${FLUX}`);
+  const { code, out, err } = await site.handOver();
+  expect(code, out + err).toBe(0);
+}
+
+describe.skipIf(LACKS_FLUX)("what has moved from Flux", { timeout: 60_000 }, () => {
+  const valuesFrom = [{ kind: "ConfigMap", name: "values" }];
+  const values = (text: string): KubeObject => map("values", { "values.yaml": `v: ${text}\n` }, IN_FLUX);
+
+  it("follows a valuesFrom ConfigMap in Git, and applies a new file of a plain folder", async () => {
+    const site = await withRelease("one", {
+      "apps/web.yaml": helmRelease({ valuesFrom }),
+      "apps/values.yaml": values("one"),
+    });
+    await site.reconcile([kustomization("apps", { targetNamespace: undefined })]);
+    await site.run("import");
+    await handOverRelease(site);
+
+    site.write({ "apps/values.yaml": values("three"), "apps/deep/new.yaml": map("new", { a: "b" }, IN_FLUX) });
+    await site.run("apply DIR --yes");
+
+    expect((await site.get("ConfigMap", "web", FLUX)).data).toEqual({ length: "5" });
+    expect((await site.get("ConfigMap", "new", FLUX)).data).toEqual({ a: "b" });
+  });
+
+  it("reports a copy whose original outside Git has changed, and keeps delete hooks off", async () => {
+    const site = await withRelease("one");
+    await site.put(values("one"));
+    await site.put(helmRelease({ valuesFrom, uninstall: { disableHooks: true } }));
+    await site.run("import");
+    await handOverRelease(site);
+    expect((await site.run("plan DIR")).out).not.toContain("outdated");
+
+    await site.put(values("three"));
+
+    expect((await site.run("plan DIR")).out.replace(/\s+/g, " ")).toContain("outdated copy of flux-system/values");
+    expect(site.read("web/keelson.yaml")).toContain("deleteHooks: Skip");
+    expect((await site.run("render DIR/web")).out).not.toContain("wipe");
+  });
+
+  it("patches no hook if its post-renderers did not", async () => {
+    const site = await withRelease("one");
+    const patches = [{ target: { kind: "ConfigMap" }, patch: "- {op: add, path: /immutable, value: true}" }];
+    await site.put(
+      helmRelease({ values: { v: "one" }, postRenderStrategy: "nohooks", postRenderers: [{ kustomize: { patches } }] }),
+    );
+
+    await site.run("import");
+
+    const rendered = documentsOf((await site.run("render DIR/web")).out) as KubeObject[];
+    expect(Object.fromEntries(rendered.map((each) => [each.metadata.name, each.immutable]))).toStrictEqual({
+      web: true,
+      wipe: undefined,
+    });
+  });
+
+  it("has no value in clear text that the clone lacks", async () => {
+    const site = await withRelease("canary", { "apps/web.yaml": helmRelease({}) });
+    await site.reconcile([kustomization("apps", { targetNamespace: undefined })]);
+    await site.put(objectOf("HelmRelease", "web", { spec: { values: { v: "canary" } } }), "sops");
+
+    expect(await resultOf(site, "web")).toMatchObject({ outcome: "takes-over", secretValues: { paths: ["v"] } });
+    await expect(site.exec("grep", "-r", "canary", "addons")).rejects.toMatchObject({ code: 1 });
+  });
+});
+
+describe.skipIf(LACKS_FLUX)("what cannot keep its meaning stays with Flux", { timeout: 60_000 }, () => {
+  it.each([
+    ["the ResourceSet apps", {}, { labels: { "resourceset.fluxcd.controlplane.io/name": "apps" } }],
+    ["--grant-permissions", { serviceAccountName: "tenant" }, {}],
+    ["ignores all drift", { driftDetection: { mode: "enabled", ignore: [{ paths: [""] }] } }, {}],
+  ])("a release, for the reason %s", async (reason, spec, metadata) => {
+    const site = await withRelease("one");
+    await site.put(helmRelease({ values: { v: "one" }, ...spec }, metadata));
+
+    expect(await resultOf(site, "web")).toMatchObject({
+      outcome: "not-imported",
+      message: expect.stringContaining(reason),
+    });
+  });
+
+  it("a Kustomization with a base in a submodule", async () => {
+    const site = await fluxSite({
+      "vendor/kustomization.yaml": { resources: ["a.yaml"] },
+      "vendor/a.yaml": map("a"),
+      "app/kustomization.yaml": { resources: ["../vendor"] },
+    });
+    await site.exec("git", "init", "--quiet", "vendor");
+    await site.reconcile([kustomization("app")]);
+
+    expect(await resultOf(site, "app")).toMatchObject({
+      outcome: "not-imported",
+      message: expect.stringContaining("submodule vendor"),
+    });
+  });
+});

@@ -1,0 +1,73 @@
+// Reads the settings in argocd-cm that decide which objects Argo CD applies.
+
+import { braceExpand } from "minimatch";
+import type { GroupKind } from "../../object/index.ts";
+import type { PackagePatch } from "../../source/index.ts";
+import { type ClusterObjects, listAt, textAt, unlessForbidden } from "../declaration.ts";
+import { parseDocuments } from "../values-text.ts";
+import type { Application } from "./application.ts";
+import { deleting } from "./own-objects.ts";
+
+/** The data of argocd-cm. */
+export type ArgoSettings = ReadonlyMap<string, string>;
+
+/** Argo CD excludes these whatever its settings are. */
+const BUILT_IN = [{ apiGroups: ["events.k8s.io", "metrics.k8s.io"] }, { apiGroups: [""], kinds: ["Event"] }];
+
+export function readSettings({ home }: Pick<Application, "home">, cluster: ClusterObjects): Promise<ArgoSettings> {
+  return cluster.data("ConfigMap", { namespace: home, name: "argocd-cm" }).catch(unlessForbidden(new Map()));
+}
+
+/** Which objects `resource.exclusions` and `resource.inclusions` hide from Argo CD, and the patches that leave those out. */
+export function exclusionsOf(
+  settings: ArgoSettings,
+  { object }: Application,
+  objects: readonly GroupKind[],
+): { has(object: GroupKind): boolean; readonly patches: readonly PackagePatch[] } {
+  const server = textAt(object, "spec.destination.server") || "https://kubernetes.default.svc";
+  const filtersAt = (key: string): readonly unknown[] =>
+    parseDocuments(settings.get(key) ?? "")
+      .flat()
+      .filter((each) => each && matches(each, "clusters", server));
+  const [exclusions, inclusions] = [filtersAt("resource.exclusions"), filtersAt("resource.inclusions")];
+  const selects = (filters: readonly unknown[], { group, kind }: GroupKind): boolean =>
+    filters.some((each) => matches(each, "apiGroups", group) && matches(each, "kinds", kind));
+  const isOtherwiseHidden = (each: GroupKind): boolean =>
+    selects(BUILT_IN, each) || (inclusions.length > 0 && !selects(inclusions, each));
+  const others = new Map(
+    objects
+      .filter(isOtherwiseHidden)
+      .map(({ group, kind }) => [`${group}/${kind}`, { apiGroups: [group], kinds: [kind] }]),
+  );
+  return {
+    has: (each) => selects(exclusions, each) || isOtherwiseHidden(each),
+    patches: [...exclusions, ...others.values()].map((each) => ({
+      ...deleting({ group: expressionOf(each, "apiGroups"), kind: expressionOf(each, "kinds") }),
+      optional: true,
+    })),
+  };
+}
+
+/** The regular expression of a patch target for one of Argo CD's patterns. An empty one would match any text. */
+export function targetPattern(glob: string): string {
+  // minimatch's own expressions have lookaheads, which kustomize cannot read.
+  const choices = braceExpand(glob).map((each) =>
+    each
+      .replace(/[^\w*?[\]-]/g, "\\$&")
+      .replaceAll("*", ".*")
+      .replaceAll("?", "."),
+  );
+  return glob === "" ? "()" : choices.join("|");
+}
+
+function expressionOf(filter: unknown, field: string): string {
+  return (
+    listAt(filter, field)
+      .map((each) => targetPattern(String(each ?? "")))
+      .join("|") || ".*"
+  );
+}
+
+function matches(filter: unknown, field: string, text: string): boolean {
+  return new RegExp(`^(?:${expressionOf(filter, field)})$`).test(text);
+}
