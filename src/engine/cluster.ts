@@ -26,8 +26,6 @@ export interface Cluster {
   readonly isConfirmed?: (digest: string) => boolean;
   /** Returns the mask for the set's Secrets. */
   readonly mask?: () => SecretMask;
-  /** @deprecated It has no effect, because the engine masks the values of its own Secrets. */
-  readonly maskSecrets?: (text: string) => string;
 }
 
 export function targetOf(ref: ObjectRef): Target {

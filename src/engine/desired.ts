@@ -8,10 +8,8 @@ import {
   RECREATE_ANNOTATION,
   refKey,
 } from "../object/index.ts";
-import type { DeprecatedAddons } from "./deprecated-policies.ts";
 import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
-import type { RemovalPolicies } from "./removal-policy.ts";
 
 /**
  * How an object is managed. `Reconcile` reverts all drift. `EnsureExists` creates it if it is absent, and never changes
@@ -69,7 +67,7 @@ export interface ChartRelease {
 }
 
 /** The desired set: the objects that one snapshot of the manifest source declares for one cluster. Immutable. */
-export interface DesiredSet extends DeprecatedAddons {
+export interface DesiredSet {
   /** The sequence number of the snapshot that the set was built from, if the source numbers its snapshots. */
   readonly snapshot?: number | undefined;
   /** The desired objects, by key. */
@@ -85,20 +83,12 @@ export interface DesiredSet extends DeprecatedAddons {
   readonly isEmpty: boolean;
   /** Files that disappeared or shrank, each with the monotonic time of that change in milliseconds. */
   readonly reduced: ReadonlyMap<string, number>;
-  /** The objects come from a pinned revision. An object can then be pruned even if the source currently declares it. */
-  readonly isHeld: boolean;
   /** Why this set became the desired set, such as `rollback to 7 by alice`. Undefined for an ordinary source change. */
   readonly cause: string | undefined;
   /** Whether `cause` concerns the object with this key. By default it concerns all. */
   readonly isCaused?: ((key: string) => boolean) | undefined;
-  readonly policies?: RemovalPolicies | undefined;
   /** The current release of each chart, by package name. */
   readonly releases?: ReadonlyMap<string, ChartRelease> | undefined;
-  /**
-   * New or changed manifests that must not be applied until a dependency is ready, by object key. Meanwhile, {@link objects}
-   * contains the object's last applied manifest, if that is known.
-   */
-  readonly delayed?: ReadonlyMap<string, DesiredObject> | undefined;
   /** More resources to watch in full, because objects of them are about to be desired. */
   readonly expected?: readonly ApiResource[] | undefined;
   /** Declarations in plain manifest files that are unused because a package declares the same object, by object key. */
@@ -109,7 +99,7 @@ export interface DesiredSet extends DeprecatedAddons {
 }
 
 /** The input of {@link resolveDesired}. */
-export interface DesiredInput extends DeprecatedAddons {
+export interface DesiredInput {
   /** See {@link DesiredSet.snapshot}. */
   readonly snapshot?: number | undefined;
   readonly declared: readonly Declared[];
@@ -127,16 +117,12 @@ export interface DesiredInput extends DeprecatedAddons {
    */
   readonly isSourceEmpty?: boolean;
   readonly reduced: ReadonlyMap<string, number>;
-  /** See {@link DesiredSet.isHeld}. Default false. */
-  readonly isHeld?: boolean;
   /** See {@link DesiredSet.cause}. */
   readonly cause?: string | undefined;
   /** See {@link DesiredSet.isCaused}. */
   readonly isCaused?: DesiredSet["isCaused"];
   /** See {@link DesiredSet.releases}. Default none. */
   readonly releases?: DesiredSet["releases"];
-  /** The removal policy of each add-on. By default, only the prune rules decide. */
-  readonly policies?: RemovalPolicies | undefined;
 }
 
 /** An object that appears in the source but is not applied: see {@link DesiredInput.mentioned}. */
@@ -163,7 +149,6 @@ export const NOTHING_DESIRED: DesiredSet = {
   broken: [],
   isEmpty: true,
   reduced: new Map(),
-  isHeld: false,
   cause: undefined,
   remarks: [],
 };
@@ -197,7 +182,7 @@ export async function resolveDesired(
     remarks.push({ severity: "error", code: "OtherApplySet", message, origin: manifest.origin, key });
   }
   const reported = remarks.filter(({ code, key }) => code !== "NoMatch" || !isDefinedIn(objects, key));
-  const { snapshot, broken, reduced, isHeld = false, cause, policies, releases, packages, pinned, rolledBack } = input;
+  const { snapshot, broken, reduced, cause, releases } = input;
   return {
     snapshot,
     objects,
@@ -206,14 +191,9 @@ export async function resolveDesired(
     broken,
     isEmpty: isEmptySource(input),
     reduced,
-    isHeld,
     cause,
     isCaused: input.isCaused,
-    policies,
     releases,
-    packages,
-    pinned,
-    rolledBack,
     remarks: reported,
   };
 }

@@ -3,20 +3,18 @@ import type { ApiResource } from "../kube/index.ts";
 import type { GroupKind, GroupVersionKind } from "../object/index.ts";
 import type { OwnWrite } from "../webhooks/index.ts";
 import type { Change } from "./change-set.ts";
-import type { ChangesState, DeprecatedHolds } from "./deprecated-policies.ts";
 import type { DesiredInput, DesiredSet, SetRemark } from "./desired.ts";
 import type { Failure } from "./failures.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
 import type { ManagerConflict } from "./manager-conflicts.ts";
 import type { ConfirmedFindings } from "./prune/confirmations.ts";
-import type { PruneLimit, RemovalOrder } from "./prune/facts.ts";
-import type { Inventory, MissingState } from "./prune/inventory.ts";
-import type { RemovalSource } from "./prune/removal-source.ts";
+import type { PruneLimit } from "./prune/facts.ts";
+import type { MissingState, RemovalVerdicts } from "./prune/verdicts.ts";
 import type { Kept, Paused, Step, Waiting } from "./step.ts";
 
 /** What an engine may prune, and how. */
-export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds {
+export interface PrunePolicy extends Pick<PruneScope, "kinds"> {
   /** Every kind may be pruned, not only the kinds in the prune list. */
   readonly allKinds: boolean;
   readonly isOff: boolean;
@@ -36,10 +34,8 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
    * Default false.
    */
   readonly isPartial?: boolean;
-  /** The dependencies between add-ons, which determine the order of deletion. Default: no dependencies. */
-  readonly order?: RemovalOrder;
   readonly limit: PruneLimit | undefined;
-  /** Milliseconds to wait after a file is removed before any of its objects is deleted. */
+  /** Milliseconds to wait after a file is removed before any of its objects is deleted. Ignored with `verdicts`. */
   readonly settleMs: number;
   /** Milliseconds for which a claim, volume, Namespace or CRD outside a package must stay removed. Default 0. */
   readonly dataSettleMs?: number | undefined;
@@ -48,8 +44,6 @@ export interface PrunePolicy extends Pick<PruneScope, "kinds">, DeprecatedHolds 
 /** The engine state that must survive a restart. Stored as JSON. */
 export interface EngineState {
   readonly missing: MissingState;
-  /** The removals and applies that are still unfinished. Omitted if nothing was removed and nothing has failed. */
-  readonly changes?: ChangesState;
   /** The group-kinds (`Deployment.apps`) of all objects that the set has ever declared or found in the cluster. */
   readonly kinds: readonly string[];
   /** Jobs that must not run again. Absent in state from older releases. */
@@ -65,7 +59,7 @@ export interface EngineState {
    * Keelson release stored its confirmation.
    */
   readonly confirmedFindings?: ConfirmedFindings;
-  /** The uids of objects that may be deleted only after a confirmation: see `InventoryEntry.needsConfirmation`. */
+  /** The uids of objects that may be deleted only after a confirmation: see `Reported.needsConfirmation`. */
   readonly passedOver?: readonly string[];
   /** @internal The webhook configurations that were installed. Omitted if there are none. */
   readonly webhooks?: readonly InstalledWebhook[];
@@ -118,12 +112,10 @@ export interface EngineOptions {
   /** Called when Flux's or Argo CD's marks on an object have changed, which is no drift. */
   readonly onManagerMarks?: () => void;
   /**
-   * Checks the manifest source again before a removed object is deleted. Without it, the engine relies on the desired sets
-   * that were passed to `declare`.
+   * Whether each object that is not desired may be deleted. The caller gives it the saved state's `missing`. By default that
+   * follows from the sets that were passed to `declare`.
    */
-  readonly source?: RemovalSource;
-  /** @internal The inventory of removed objects, which the engine shares with `source`. */
-  readonly inventory?: Inventory;
+  readonly verdicts?: RemovalVerdicts;
   /** @internal If set, a blocking webhook that a user has lifted is not restored while its backend is down. */
   readonly webhooks?: WebhookOptions;
   /** Maximum number of concurrent requests; default 16. */
@@ -153,10 +145,7 @@ export interface EngineOptions {
    * - `refuse`: fail the action.
    */
   readonly admit?: (step: Step) => "execute" | "exempt" | "leave" | "refuse";
-  /**
-   * Delays objects that wait for a dependency: returns the desired set with those objects moved to `DesiredSet.delayed`.
-   * Default: nothing waits.
-   */
+  /** Completes each resolved desired set. */
   readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
   /**
    * Awaited before a desired set takes effect. Use it for writes that must happen before the set's objects are applied.
@@ -182,8 +171,6 @@ export interface EngineStatus {
   readonly blocked: ReadonlyMap<string, string>;
   readonly failures: ReadonlyMap<string, Failure>;
   readonly conflicts: ReadonlyMap<string, ManagerConflict>;
-  /** @deprecated Use {@link conflicts}. */
-  readonly fights: ReadonlyMap<string, ManagerConflict>;
   readonly kept: readonly Kept[];
   readonly waiting: readonly Waiting[];
   readonly paused: readonly Paused[];

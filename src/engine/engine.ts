@@ -7,7 +7,6 @@ import { HeldChange } from "./actions/held-change.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
 import { Declarations } from "./declarations.ts";
-import { type AcceptedOptions, withCurrentNames } from "./deprecated-names.ts";
 import { type DesiredInput, type DesiredSet, resolveDesired } from "./desired.ts";
 import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts";
 import type { InitialSearch } from "./initial-search.ts";
@@ -17,7 +16,6 @@ import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
 import type { Lookups } from "./live/lookups.ts";
 import type { Reachability } from "./live/reachability.ts";
-import type { LiveRecord } from "./live/record.ts";
 import type { Scope } from "./live/scope.ts";
 import { checkForever } from "./live/self-check.ts";
 import type { UnservedKinds } from "./live/unserved-kinds.ts";
@@ -32,6 +30,7 @@ import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { forgetRemovedJobs, restoreState, savedState } from "./saved-state.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
+import { refuseUnknownHolds } from "./unknown-holds.ts";
 import type { Worker } from "./worker.ts";
 
 /** How long a one-shot run waits for its watches to open before it continues without them. */
@@ -72,8 +71,8 @@ export class Engine {
   #isDeclared = false;
   #hasOpenedWatches = false;
 
-  constructor(given: Cluster, givenOptions: AcceptedOptions, state?: EngineState) {
-    const options = withCurrentNames(givenOptions);
+  constructor(given: Cluster, options: EngineOptions, state?: EngineState) {
+    refuseUnknownHolds(options, options.prune);
     const cluster = { ...given, maxRetryMs: options.maxRetryMs };
     this.#cluster = cluster;
     this.#options = options;
@@ -278,7 +277,7 @@ export class Engine {
   /** The add-on that declares an object or, for a removed object, last declared it. Undefined if unknown. */
   addonOf(key: string): string | undefined {
     const { desired, live } = this.#objects.get(key) ?? {};
-    return desired === undefined ? live && this.#judge.lastAddonOf(live) : addonOf(desired.manifest);
+    return desired === undefined ? live && this.#judge.verdictOf(live).addon : addonOf(desired.manifest);
   }
 
   /** Whether an add-on is paused as a whole. */
@@ -293,19 +292,9 @@ export class Engine {
     return statusOfObject(row, removal, this.#cluster.clock.monotonic());
   }
 
-  /** @deprecated Use {@link statusOfObject}. */
-  standingOf(key: string): ObjectStatus {
-    return this.statusOfObject(key);
-  }
-
   /** All objects that are desired or live. */
   get objects(): Iterable<ObjectRow> {
     return this.#objects.all;
-  }
-
-  /** @deprecated Use {@link objects} or {@link object}. */
-  get records(): ReadonlyMap<string, LiveRecord> {
-    return new Map([...this.objects].flatMap(({ key, live }) => (live === undefined ? [] : [[key, live] as const])));
   }
 
   /** Restores the previous leader's state, so that held prunes stay held after a failover. */
@@ -331,7 +320,11 @@ export class Engine {
 
   /** Checks again once the source has stopped changing, because no other event may follow before a Job returns. */
   #forgetRemovedJobs(): void {
-    const againMs = forgetRemovedJobs({ judge: this.#judge, objects: this.#objects, jobs: this.#jobs }, this.#isSynced);
+    const againMs = forgetRemovedJobs(
+      { judge: this.#judge, objects: this.#objects, jobs: this.#jobs },
+      this.#isSynced,
+      this.#cluster.clock.monotonic(),
+    );
     if (againMs === Infinity || this.#awaitsSource || this.#mode !== "watch") return;
     this.#awaitsSource = true;
     const check = (): void => {
@@ -353,11 +346,6 @@ export class Engine {
     return engineMetrics({ plan, status: this.status(plan), objects: this.#objects.all });
   }
 
-  /** @deprecated Use {@link metricValues}. */
-  figures(): EngineMetrics {
-    return this.metricValues();
-  }
-
   /** The set's status. The cost depends on the number of pending or reported objects, not on the size of the set. */
   status(plan: Plan = this.plan()): EngineStatus {
     const relevant = [...this.#watches.unavailable].filter(([kind]) => this.#kinds.matters(kind, this.desired));
@@ -374,8 +362,9 @@ export class Engine {
     const previous = this.desired;
     const resolved = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
     const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
+    refuseUnknownHolds(input, desired);
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
-    this.#kinds.add([...changed.map(({ ref }) => groupKindKey(ref)), ...(desired.policies?.kinds ?? [])]);
+    this.#kinds.add([...changed.map(({ ref }) => groupKindKey(ref)), ...(this.#options.verdicts?.kinds ?? [])]);
     const isComplete = this.#mode === "list" && this.#search.isDone;
     const scope = await this.#kinds.scopeOf(desired, isComplete);
     await this.#options.beforeDeclared?.(desired, input);

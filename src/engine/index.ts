@@ -19,7 +19,7 @@
  * proof of ownership, a uid and a resourceVersion. After an apply, drift is detected by comparing the live object with
  * the API server's response to that apply. The steady state needs no requests.
  *
- * The engine does not read files, choose an add-on's version (it gets a {@link RemovalPolicy} per add-on), interpret
+ * The engine does not read files, choose an add-on's version (it gets {@link RemovalVerdicts}), interpret
  * labels (the {@link SetIdentity} does), elect leaders, or cache whole objects.
  */
 
@@ -32,11 +32,6 @@ export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
 export { readinessIn } from "./decide.ts";
 export { writesResourceOf } from "./definitions.ts";
-export type {
-  EngineListener as LibraryEngineListener,
-  EngineOptions as LibraryEngineOptions,
-  EngineStatus as LibraryEngineStatus,
-} from "./deprecated-names.ts";
 export type {
   Declared,
   DesiredInput,
@@ -62,18 +57,24 @@ export type { EngineMetrics } from "./metric-values.ts";
 export type { ObjectStatus } from "./object-status.ts";
 export type { ObjectRow } from "./objects.ts";
 export type { Plan } from "./plan.ts";
-export type { PausedUntil, PruneLimit, RemovalOrder } from "./prune/facts.ts";
+export type { PausedUntil, PruneLimit, Rule } from "./prune/facts.ts";
 export { type Finding, type Found, reasonIdOf } from "./prune/finding.ts";
-export { Inventory } from "./prune/inventory.ts";
 export { findNeeds } from "./prune/needs.ts";
 export { type OwnedClaims, ownedClaims } from "./prune/owned-claims.ts";
 export { setObjects } from "./prune/reads.ts";
-export type { RemovalSource } from "./prune/removal-source.ts";
 export { isMounted, mentionsIn, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export type { RuleName } from "./prune/rule-names.ts";
-export { HOOKS_FIRST } from "./prune/rules-order.ts";
-export { describeUnreadable, FIX_FIRST, untilConfirmed, untilFixed, WAS_EMPTY } from "./prune/rules-source.ts";
-export type { RemovalHold, RemovalOrigin, RemovalPolicies, RemovalPolicy, RemovalWait } from "./removal-policy.ts";
+export { neededByVolumes } from "./prune/rules-needs.ts";
+export { describeUnreadable, FIX_FIRST, untilConfirmed, untilFixed, WAS_EMPTY } from "./prune/source-findings.ts";
+export {
+  type MissingState,
+  type Remaining,
+  type RemovalOrder,
+  type RemovalVerdict,
+  type RemovalVerdicts,
+  type Reported,
+  setIn,
+} from "./prune/verdicts.ts";
 export type { SetIdentity } from "./set.ts";
 export { identityFor, isAppliedBy } from "./set.ts";
 export { maskedError, maskOf } from "./set-secrets.ts";

@@ -16,12 +16,6 @@ export type Contested =
 /** A field manager conflict over an object. */
 export interface ManagerConflict {
   readonly over: Contested;
-  /** @deprecated Use {@link over}. */
-  readonly manager?: string;
-  /** @deprecated Use {@link over}. */
-  readonly path?: string;
-  /** @deprecated Use {@link over}. */
-  readonly subresource?: string;
   /** How many times in a row Keelson has reverted the same manager's change to the same field. */
   readonly count: number;
   /** The delay before the next repair in milliseconds; 0 until the count reaches the threshold. */
@@ -82,9 +76,7 @@ export function noteRepair(before: RepairHistory | undefined, repaired: Repaired
     rounds.set(idOf(over), { count, resumes: now + delayMs });
     if (count > worst.count) worst = { over, count, delayMs };
   }
-  const { manager, path, subresource } =
-    worst.over.kind === "field" ? worst.over : { manager: UNKNOWN, path: "", subresource: "" };
-  return { rounds, worst: { ...worst, manager, path, subresource }, truce: now + worst.delayMs };
+  return { rounds, worst, truce: now + worst.delayMs };
 }
 
 function idOf(over: Contested): string {

@@ -8,8 +8,6 @@ import { isHeld } from "./step.ts";
 /** An engine's metrics. */
 export interface EngineMetrics extends SetMetrics {
   readonly isReachable: boolean;
-  /** @deprecated Use {@link conflicts}. */
-  readonly fights: number;
 }
 
 /** Computes an engine's metrics. Pure. */
@@ -34,7 +32,6 @@ export function engineMetrics(of: {
     held: countBy("reason", held, ({ filter }) => filter),
     leftOver: plan.kept.filter(({ isLeftOver }) => isLeftOver).length,
     conflicts: status.conflicts.size,
-    fights: status.conflicts.size,
     unavailableKinds: status.unavailable.size,
   };
 }

@@ -11,8 +11,6 @@ export type ObjectStatus =
   | {
       readonly kind: "fighting";
       readonly conflict: ManagerConflict;
-      /** @deprecated Use `conflict`. */
-      readonly fight: ManagerConflict;
     }
   /** The object cannot be reconciled until the condition in `detail` is resolved. */
   | { readonly kind: "blocked"; readonly detail: string }
@@ -36,7 +34,7 @@ export function statusOfObject(row: ObjectRow | undefined, removal: Removal | un
   const { failure, contest, decision } = row;
   if (failure !== undefined) return { kind: "failed", failure };
   const conflict = conflictOf(contest, now);
-  if (conflict !== undefined) return { kind: "fighting", conflict, fight: conflict };
+  if (conflict !== undefined) return { kind: "fighting", conflict };
   if (decision.kind === "candidate") return statusOfRemoval(removal);
   if (decision.kind === "step") return { kind: "pending", step: decision.step };
   return decision.kind === "unknown" ? { kind: "pending", step: undefined } : decision;

@@ -60,7 +60,6 @@ const operation = fc.oneof(
       kind: fc.constant("declared"),
       objects: fc.dictionary(name, fc.constantFrom(...OBJECTS)),
       mentioned: fc.subarray([...NAMES]),
-      isHeld: fc.boolean(),
     }),
   },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant("known"), name }) },
@@ -132,7 +131,7 @@ async function apply(fixture: Fixture, step: Operation): Promise<void> {
   else if ("objects" in step) {
     const mentioned = new Set(step.mentioned.map((each) => desired({ name: each }).key));
     const declared = Object.entries(step.objects).map(([each, as]) => desired({ name: each }, as));
-    fixture.declare(declared, { mentioned, isHeld: step.isHeld });
+    fixture.declare(declared, { mentioned });
   } else if ("isOn" in step) judge.setPrune(step.isOn);
   else if ("names" in step) fixture.pause(step.names);
   else if ("ms" in step) await clock.advance(step.ms);

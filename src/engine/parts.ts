@@ -55,7 +55,7 @@ export function createParts(
   engine: EnginePorts,
 ): EngineParts {
   const { clock, watchdog } = cluster;
-  const { listener, prune, source, unwatched = [], isEager = false, concurrency = 16 } = options;
+  const { listener, prune, unwatched = [], isEager = false, concurrency = 16 } = options;
   const kinds = new KnownKinds(cluster, options, state?.kinds);
   const queue: WorkQueue = new WorkQueue({
     concurrency,
@@ -84,10 +84,9 @@ export function createParts(
     clock,
     prune,
     objects,
-    source,
-    inventory: options.inventory,
+    verdicts: options.verdicts,
     isInitialSearch,
-    requests: clusterRequests(cluster, objects, source !== undefined),
+    requests: clusterRequests(cluster, objects, options.verdicts !== undefined),
     isExecuting: () => worker.isLeading,
     onChange: () => {
       scheduler.queueAll();

@@ -1,8 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { phaseOfStep } from "./plan.ts";
 import type { PruneLimit } from "./prune/facts.ts";
-import { Inventory } from "./prune/inventory.ts";
-import { desired, desiredSet, live, planIn as plan, planInput, pruneContext } from "./samples.case.ts";
+import { desired, desiredSet, live, planIn as plan, planInput, pruneContext, verdictsAfter } from "./samples.case.ts";
 import { refOfStep } from "./step.ts";
 
 describe("plan", () => {
@@ -80,13 +79,14 @@ describe("plan", () => {
   });
 
   it("counts what is converged, and lists what is kept, waits or is blocked apart from the steps", () => {
-    const missing = new Inventory();
-    missing.note("ConfigMap/default/stays", { isRemoved: true });
+    const settling = verdictsAfter([[desiredSet([desired({ name: "ok" })]), 0]], 0);
+    const verdictOf: typeof settling = (object) =>
+      object.key.endsWith("/stays") ? { ...settling(object), findings: [] } : settling(object);
     const planned = plan(
       planInput({
         desired: [desired({ name: "ok" }), desired({ name: "later" }, { resource: undefined })],
         live: [live({ name: "ok" }), live({ name: "stays" }, { isPruneDisabled: true }), live({ name: "left" })],
-        prune: { now: 0, inventory: missing },
+        prune: { now: 0, verdictOf },
       }),
     );
 
@@ -169,14 +169,18 @@ describe("--prune-limit", () => {
   });
 
   it("counts what still waits for its file to settle, so that nothing trickles through", () => {
-    const missing = new Inventory();
     const others = [desired({ name: "other" })];
     const files = left(4).map(({ ref }, at) => desired(ref, { origin: { file: `${at}.yaml`, line: 1 } }));
-    missing.advance(desiredSet([...files, ...others]), 0);
     const reduced = new Map(files.map(({ origin: { file } }, at) => [file, 1_000 + at]));
     const set = desiredSet(others, { reduced });
-    missing.advance(set, 1_000);
-    const context = pruneContext({ desired: set, inventory: missing, now: 3_000 });
+    const verdictOf = verdictsAfter(
+      [
+        [desiredSet([...files, ...others]), 0],
+        [set, 1_000],
+      ],
+      3_000,
+    );
+    const context = pruneContext({ desired: set, verdictOf, now: 3_000 });
 
     const planned = plan(planInput({ live: left(4), prune: context, pruneLimit: count(2) }));
 

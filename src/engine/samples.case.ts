@@ -7,9 +7,10 @@ import type { Baseline, LiveRecord } from "./live/record.ts";
 import { phaseOf } from "./phase.ts";
 import { type Plan, planOf } from "./plan.ts";
 import { Confirmations } from "./prune/confirmations.ts";
+import { DeclaredSets } from "./prune/declared-sets.ts";
 import type { PausedUntil, PruneFacts, PruneLimit } from "./prune/facts.ts";
-import { Inventory } from "./prune/inventory.ts";
 import { judgeRemovals } from "./prune/removals.ts";
+import type { RemovalVerdict } from "./prune/verdicts.ts";
 import type { SetIdentity } from "./set.ts";
 import type { Decision, Removal } from "./step.ts";
 
@@ -86,7 +87,6 @@ export function desiredSet(objects: readonly DesiredObject[], options: Partial<D
     broken: [],
     isEmpty: objects.length === 0,
     reduced: new Map(),
-    isHeld: false,
     cause: undefined,
     remarks: [],
     ...options,
@@ -141,17 +141,35 @@ export type PruneContext = PruneFacts & { readonly confirmed: ReadonlySet<string
 
 /** The outcomes of the prune rules for some removed objects. */
 export function judgeIn(candidates: readonly LiveRecord[], context: PruneContext): ReadonlyMap<string, Removal> {
-  return judgeRemovals(candidates, context, new Confirmations(new Inventory(), [...context.confirmed]));
+  return judgeRemovals(candidates, context, new Confirmations({ note: () => {} }, [...context.confirmed]));
+}
+
+/** The default verdicts at the time `now`, after these sets were declared at their times. */
+export function verdictsAfter(
+  sets: readonly (readonly [DesiredSet, number])[],
+  now: number = 3_600_000,
+): PruneFacts["verdictOf"] {
+  let time = 0;
+  const verdicts = new DeclaredSets({ monotonic: () => time }, 2_000);
+  for (const [set, at] of sets) {
+    time = at;
+    verdicts.take(set);
+  }
+  time = now;
+  return (object) => verdicts.of(object);
+}
+
+/** A controller that has this verdict on every object. */
+export function saying(verdict: Partial<RemovalVerdict>): PruneFacts["verdictOf"] {
+  return () => ({ findings: [], reported: {}, sinceMs: 0, ...verdict });
 }
 
 /** A context that allows every delete, an hour after startup. */
 export function pruneContext(options: Partial<PruneContext> = {}): PruneContext {
   const set = options.desired ?? desiredSet([desired({ name: "other" })]);
-  const inventory = new Inventory();
-  inventory.advance(set, 0);
   return {
     desired: set,
-    inventory,
+    verdictOf: verdictsAfter([[set, 0]], options.now),
     countOurs: () => 0,
     isDesiredUid: () => false,
     isPrunable: () => true,
@@ -159,7 +177,6 @@ export function pruneContext(options: Partial<PruneContext> = {}): PruneContext 
     confirmed: new Set(),
     isOff: false,
     now: 3_600_000,
-    pruneSettleMs: 2_000,
     ...options,
   };
 }

@@ -7,6 +7,7 @@ import type { LiveRecord } from "./live/record.ts";
 import type { Watches } from "./live/watches.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
+import type { RemovalVerdict } from "./prune/verdicts.ts";
 
 /** The parts of an engine whose state must survive a restart. */
 interface StatefulParts {
@@ -32,20 +33,20 @@ export function restoreState(state: EngineState, { judge, objects, kinds, lifted
 export function forgetRemovedJobs(
   { judge, objects, jobs }: Pick<StatefulParts, "judge" | "objects"> & { readonly jobs: FinishedJobs },
   isSynced: boolean,
+  now: number,
 ): number {
   let againMs = Infinity;
   jobs.retain(({ key, release, package: of }) => {
-    const { objects: desired, delayed, policies } = objects.desired;
-    const waitMs = desired.has(key) || delayed?.has(key) ? Infinity : judge.leavesInMs(key);
-    if (waitMs > 0) {
-      againMs = Math.min(againMs, waitMs);
+    if (objects.desired.objects.has(key)) return true;
+    const verdict = judge.verdictOf({ key, ...(of !== undefined && { package: of }) });
+    const doubts = verdict.findings.filter(({ doubt }) => doubt !== undefined);
+    if (doubts.length > 0) {
+      againMs = Math.min(againMs, Math.max(...doubts.map(({ untilMs = Infinity }) => untilMs)) - now);
       return true;
     }
-    // The Job is no longer desired. If its package is still in the source, the Job was really removed, so forget it. That
-    // does not apply to a Helm chart, or while the package's objects are unknown.
-    const { isPresent = false, unknown } = policies?.of(of) ?? {};
-    if (release === undefined && isPresent && unknown === undefined) return false;
-    return of !== undefined && runsWithoutRender(of, objects, isSynced);
+    // If its package is still in the source, the Job was really removed. That does not apply to a Helm chart.
+    if (of === undefined || (release === undefined && verdict.isAddonPresent === true)) return false;
+    return runsWithoutRender({ ...verdict, addon: of }, objects, isSynced);
   });
   return againMs;
 }
@@ -77,9 +78,9 @@ export function savedState(
  * Whether a package may still be installed although its rendered manifests are not known. That happens if its folder
  * is missing, or while a restored backup is being checked.
  */
-function runsWithoutRender(name: string, objects: Objects, isSynced: boolean): boolean {
+function runsWithoutRender(verdict: RemovalVerdict & { addon: string }, objects: Objects, isSynced: boolean): boolean {
+  const { addon: name, isAddonPresent: isPresent, isUninstalled } = verdict;
   if (objects.desired.releases?.has(name) === true) return false;
-  const { isPresent, isUninstalled } = objects.desired.policies?.of(name) ?? {};
   if (isUninstalled === true) return false;
   // An uninstall leaves stored data and its passwords behind, and objects that are never pruned.
   const isLeftOver = ({ ref, modeLabel, isPruneDisabled }: LiveRecord): boolean =>

@@ -36,7 +36,6 @@ export function engineStatus(
     blocked,
     failures,
     conflicts,
-    fights: conflicts,
     kept,
     waiting,
     paused,

@@ -16,8 +16,6 @@ export type Reason =
   | { readonly kind: "left" }
   | { readonly kind: "unwanted" }
   | { readonly kind: "protected" }
-  /** @deprecated Never produced. */
-  | { readonly kind: "filtered"; readonly filter: string; readonly text: string }
   /** The object was removed from the set, but we may not delete it; `why` gives the reason. */
   | { readonly kind: "not-ours"; readonly why: string };
 
@@ -91,10 +89,6 @@ export type Decision =
   /** The object cannot be reconciled yet; `detail` says what it is waiting for. */
   | { readonly kind: "blocked"; readonly detail: string }
   | Paused
-  /** @deprecated Never produced: see {@link Removal}. */
-  | Kept
-  /** @deprecated Never produced: see {@link Removal}. */
-  | Waiting
   /** The object has the set's labels but is not desired. The prune rules evaluate all such candidates together. */
   | { readonly kind: "candidate"; readonly live: LiveRecord }
   /** Neither ours nor desired: there is nothing to do or report. */
@@ -245,8 +239,6 @@ export function describeReason(reason: Reason): string {
       return `drift: ${describeDrift(reason.fields)}`;
     case "mode-changed":
       return "is EnsureExists now: only its label is updated";
-    case "filtered":
-      return reason.text;
     case "unwanted":
       return "must not exist";
     case "left":

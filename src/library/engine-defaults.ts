@@ -1,4 +1,4 @@
-import type { LibraryEngineListener as EngineListener, PrunePolicy } from "../engine/index.ts";
+import type { EngineListener, PrunePolicy } from "../engine/index.ts";
 
 /** Completes a partial listener with callbacks that do nothing. */
 export function engineListener(listener: Partial<EngineListener> = {}): EngineListener {
@@ -8,7 +8,7 @@ export function engineListener(listener: Partial<EngineListener> = {}): EngineLi
     onStatus: ignore,
     onAvailability: ignore,
     onReachable: ignore,
-    onFight: listener.onConflict ?? ignore,
+    onConflict: ignore,
     onUnserved: ignore,
     onSelfCheckMiss: ignore,
     ...listener,

@@ -26,15 +26,17 @@ export {
   type DesiredObject,
   describeReason,
   Engine,
+  type EngineListener,
+  type EngineOptions,
   type EngineState,
-  type LibraryEngineListener as EngineListener,
-  type LibraryEngineOptions as EngineOptions,
-  type LibraryEngineStatus as EngineStatus,
+  type EngineStatus,
   type Mode,
   type Outcome,
   type Plan,
   type PrunePolicy,
   type Reason,
+  type RemovalVerdict,
+  type RemovalVerdicts,
   refOfStep,
   type SetIdentity,
   type Step,
@@ -142,9 +144,9 @@ export {
   loadDirectoryOnce,
   type RenderedFolder,
   type RenderOptions,
+  type Source,
   type SourceListener,
   TemplateFolder,
 } from "../source/index.ts";
 export { clientOfApiServer } from "./api-server-client.ts";
 export { engineListener, prunePolicy } from "./engine-defaults.ts";
-export type { Source } from "./source.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
-import type { RemovalSource } from "../../src/engine/index.ts";
+import { DeclaredSets } from "../../src/engine/prune/declared-sets.ts";
 import { type AuditedRequest, eventually, type GetControlPlane } from "../control-plane/index.ts";
 import { type Admin, configMap, pathOf, reconciled, startEngine } from "./addon-fixture/index.ts";
 
@@ -47,16 +47,13 @@ export function pruneCases(
   it("reads the source again before it deletes, and keeps an object that has returned", async () => {
     const [a, b] = [reconciled(configMap("z-a")), reconciled(configMap("z-b"))];
     let scans = 0;
-    const source: RemovalSource = {
-      protectedBy: () => undefined,
-      doubtOf: () => undefined,
-      settlesAt: () => 0,
-      scanNow: () => {
+    const verdicts = Object.assign(new DeclaredSets(systemClock, 0), {
+      scanNow: (): Promise<void> => {
         scans += 1;
         return daemon.declare(a, b);
       },
-    };
-    const daemon = await startEngine(plane(), { set: "z", source });
+    });
+    const daemon = await startEngine(plane(), { set: "z", verdicts });
     await daemon.declare(a, b);
     await daemon.converged();
     const { uid } = (await admin().find(pathOf(a))).metadata;
@@ -75,16 +72,13 @@ export function pruneCases(
   it("deletes nothing, and continues later, if a term ends during that last read", async () => {
     const [a, b] = [reconciled(configMap("y-a")), reconciled(configMap("y-b"))];
     let scans = 0;
-    const source: RemovalSource = {
-      protectedBy: () => undefined,
-      doubtOf: () => undefined,
-      settlesAt: () => 0,
-      scanNow: async (signal) => {
+    const verdicts = Object.assign(new DeclaredSets(systemClock, 0), {
+      scanNow: async (signal: AbortSignal) => {
         scans += 1;
         if (scans === 1) await systemClock.sleep(60_000, signal);
       },
-    };
-    const daemon = await startEngine(plane(), { set: "y", source });
+    });
+    const daemon = await startEngine(plane(), { set: "y", verdicts });
     await daemon.declare(a, b);
     await daemon.converged();
     const term = new AbortController();

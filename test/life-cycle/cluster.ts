@@ -1,6 +1,7 @@
 // An abstract cluster with three nodes. It asks the core which requests the leader may make, and performs one at a time.
+
 import * as core from "../../src/controllers/addon/decide/index.ts";
-import { confirmationOf, decided, pruneOf, writeOf } from "./engine.ts";
+import { confirmationOf, decided, isPaused, pruneOf, writeOf } from "./engine.ts";
 import { CHART, type Directory, declared, generated, hasTrait, isProtecting, kindOf, merge, read } from "./files.ts";
 import { rendersFor } from "./renderer.ts";
 
@@ -156,7 +157,7 @@ export class Cluster {
         isProtected: (key) => isProtecting(live.get(key)?.content ?? ""),
         blockedBy: (key) =>
           [...state.inventory].filter(([, { member }]) => addressOf(member?.digest) === key).map(([each]) => each),
-        isHeld: (key) => this.isHeld(situation, key),
+        outcomeOf: (key) => (isPaused(situation, key) || this.isHeld(situation, key) ? "stays" : "due"),
         stampOn: (key) => live.get(key)?.stamp,
         labelledAs: (name) => [...live].filter(([, { label }]) => label === name).map(([key]) => key),
         jobs: this.jobs,
@@ -263,6 +264,7 @@ export class Cluster {
     }
     for (const key of this.removed) {
       const [verdict, seen] = [pruneOf(situation, key), this.live.get(key)!];
+      if (isPaused(situation, key)) continue;
       if (verdict?.effect === "orphan") requests.push({ kind: "orphan", key, seen });
       if (verdict === undefined && !this.isHeld(situation, key)) requests.push({ kind: "delete", key, seen });
     }

@@ -19,19 +19,24 @@ export function decided(situation: core.Situation, rounds: number, scope?: core.
 
 /** The manifest that the engine applies to an object now, to create it, update it or revert drift. */
 export function writeOf(situation: core.Situation, key: string): core.Member | undefined {
-  const { state, requests } = situation;
+  const { state } = situation;
   const item = state.inventory.get(key);
   const [member, owner] = [core.memberOf(item), core.named(state, item?.addon)];
   if (member === undefined || owner === undefined || member.isUnread || isInSync(situation, key, member))
     return undefined;
-  const isPaused = requests.pausedAddons.has(owner.name) || isObjectPaused(situation, key, member);
   // A leader that cannot accept its files goes on with the state that it has.
   const isUsable = core.isUsable(situation) || (situation.leader.cannotStore && state.digest !== undefined);
-  if (isPaused || !isUsable || core.isAheadOfState(situation, key)) return undefined;
+  if (isPaused(situation, key) || !isUsable || core.isAheadOfState(situation, key)) return undefined;
   if (core.pinOf(situation, owner.name) !== undefined) return member;
   const waits =
     core.isEmptied(situation) || isLeftToHook(situation, owner, member) || isLeftToRefresh(situation, owner, member);
   return waits ? undefined : member;
+}
+
+/** Whether the engine makes no write of any kind to an object. */
+export function isPaused(situation: core.Situation, key: string): boolean {
+  const { addon = "", member } = situation.state.inventory.get(key) ?? {};
+  return situation.requests.pausedAddons.has(addon) || isObjectPaused(situation, key, member);
 }
 
 /** A pre hook may scale down or delete the old objects, but needs CRDs and Namespaces. */

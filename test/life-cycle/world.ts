@@ -1,9 +1,10 @@
 // Runs the cluster under the judge, and has what users and nodes can do to it.
+
 import * as core from "../../src/controllers/addon/decide/index.ts";
 import { Random } from "../random.ts";
 import { Cluster, Control, NODES, type Request, type Timers } from "./cluster.ts";
 import { copyOf, edited } from "./edits.ts";
-import { confirmationOf, pruneOf } from "./engine.ts";
+import { confirmationOf, isPaused, pruneOf } from "./engine.ts";
 import { type Directory, read } from "./files.ts";
 import { check, Judge } from "./judge.ts";
 
@@ -180,7 +181,7 @@ export class World {
     const situation = cluster.situation();
     const listed = cluster.removed.filter((key) => {
       const effect = pruneOf(situation, key)?.effect;
-      if (cluster.control.confirmed.has(confirmationOf(situation, key))) return false;
+      if (isPaused(situation, key) || cluster.control.confirmed.has(confirmationOf(situation, key))) return false;
       return (
         effect === "confirm" ||
         effect === "wait" ||

@@ -65,7 +65,6 @@ export function engineStatus(parts: Partial<EngineStatus> = {}): EngineStatus {
     blocked: new Map(),
     failures: new Map(),
     conflicts: new Map(),
-    fights: new Map(),
     kept: [],
     waiting: [],
     paused: [],
@@ -128,7 +127,6 @@ export function desiredSet(objects: readonly DesiredObject[]): DesiredSet {
     broken: [],
     isEmpty: false,
     reduced: new Map(),
-    isHeld: false,
     cause: undefined,
     remarks: [],
   };

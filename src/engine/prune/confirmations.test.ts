@@ -4,38 +4,44 @@ import type { EngineState } from "../engine-types.ts";
 import { FinishedJobs } from "../live/finished-jobs.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Objects } from "../objects.ts";
-import type { RemovalPolicy } from "../removal-policy.ts";
-import { desired, desiredSet, judgeIn, live, pruneContext } from "../samples.case.ts";
+import { desired, desiredSet, judgeIn, live, pruneContext, saying } from "../samples.case.ts";
 import { RemovalJudge } from "./removal-judge.ts";
 
 const KINDS = ["ConfigMap", "Secret"].map((kind) => ({ group: "", version: "v1", kind }));
 /** A source whose files are still being written. */
-const CHANGING = { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => Infinity };
+const CHANGING = saying({ findings: [{ rule: "just-left", effect: "wait", message: "", untilMs: Infinity }] });
 const mistyped = live({}, { mistypedMark: "x" });
 const shared = { ...mistyped, keeper: { manager: "flux", isOtherSet: false } };
 
 /** A leader that starts from `state` and finds these removed objects. */
 function leader(
   records: readonly LiveRecord[],
-  given: { state?: object; limit?: number; policy?: RemovalPolicy } = {},
+  given: { state?: object; limit?: number; allKinds?: boolean; isInitialSearch?: boolean } = {},
 ) {
   const clock = new ManualClock();
   const objects = new Objects({ queue: { add: () => {} }, onStatus: () => {}, jobs: new FinishedJobs(clock) });
   const limit = { kind: "count", count: given.limit ?? 250 } as const;
-  const prune = { kinds: KINDS, allKinds: false, isOff: false, legacy: "hold", limit, settleMs: 0 } as const;
+  const prune = {
+    kinds: KINDS,
+    allKinds: given.allKinds ?? false,
+    isOff: false,
+    legacy: "hold",
+    limit,
+    settleMs: 0,
+  } as const;
   const ports = { clock, prune, objects, requests: { obstacleTo: async () => undefined }, isExecuting: () => true };
-  const judge = new RemovalJudge(ports, given.state as EngineState | undefined);
-  const set = desiredSet([desired({ name: "other" })], { policies: { pending: [], of: () => given.policy ?? {} } });
+  const judge = new RemovalJudge(
+    { ...ports, isInitialSearch: given.isInitialSearch ?? false },
+    given.state as EngineState | undefined,
+  );
+  const set = desiredSet([desired({ name: "other" })]);
   judge.take(set);
   objects.take(set, []);
   for (const each of records) objects.put(each, { source: "w" });
   return {
     judge,
     declare: (...names: string[]) => {
-      const next = desiredSet(
-        ["other", ...names].map((name) => desired({ name })),
-        { policies: set.policies },
-      );
+      const next = desiredSet(["other", ...names].map((name) => desired({ name })));
       judge.take(next);
       objects.take(next, []);
     },
@@ -45,13 +51,36 @@ function leader(
 }
 
 it("lists an object that was removed a while ago also during a brief wait", () => {
-  const judged = (now: number) => judgeIn([live({})], pruneContext({ source: CHANGING, now })).get(live({}).key);
+  const judged = (now: number) => judgeIn([live({})], pruneContext({ verdictOf: CHANGING, now })).get(live({}).key);
 
   expect(judged(1_000)).not.toHaveProperty("isOverdue");
   expect(judged(60_000)).toMatchObject({
     kind: "waiting",
     isOverdue: true,
     findings: [{ until: "that has finished" }],
+  });
+});
+
+describe("a leftover", () => {
+  const widget = live({ group: "example.dev", kind: "Widget" });
+
+  it("stays one if its kind is pruned later", () => {
+    const first = leader([widget]);
+    expect(first.outcomes()).toEqual(["not-in-prune-list"]);
+
+    expect(leader([widget], { state: first.state(), allKinds: true }).outcomes()).toEqual(["left-before"]);
+    expect(leader([widget], { allKinds: true }).outcomes()).toEqual(["step"]);
+  });
+
+  it("is whatever the first scan of the cluster finds, also after a restart", () => {
+    const first = leader([widget], { allKinds: true, isInitialSearch: true });
+    first.judge.endInitialSearch([]);
+    const later = live({ ...widget.ref, name: "later" });
+
+    expect(leader([widget, later], { state: first.state(), allKinds: true }).outcomes()).toEqual([
+      "left-before",
+      "step",
+    ]);
   });
 });
 
@@ -114,12 +143,5 @@ describe("a confirmation", () => {
 
     second.judge.confirm([a.uid]);
     expect(second.outcomes()).toEqual(["step"]);
-  });
-
-  it("is needed for a password of a volume, and for no other Secret", () => {
-    const secrets = ["password", "plain"].map((name) => live({ kind: "Secret", name }, { package: "db" }));
-    const policy = { passwords: new Set(["Secret/default/password"]) };
-
-    expect(leader(secrets, { policy }).outcomes()).toEqual(["package-data", "step"]);
   });
 });

@@ -1,7 +1,7 @@
 import { isData, type Kept, objectToRemove, type Removal } from "../step.ts";
 import { type Finding, idOf, reasonIdOf } from "./finding.ts";
-import type { Inventory } from "./inventory.ts";
 import type { Confirmed } from "./removals.ts";
+import type { RemovalVerdicts } from "./verdicts.ts";
 
 /** Maps an object's uid to the ids of the findings (reasons not to delete) that the user was shown. */
 export type ShownReasons = ReadonlyMap<string, readonly string[]>;
@@ -30,10 +30,10 @@ export class Confirmations implements Confirmed {
    */
   readonly #findings: Map<string, ReadonlySet<string> | undefined> = new Map();
 
-  readonly #inventory: Inventory;
+  readonly #verdicts: Pick<RemovalVerdicts, "note">;
 
-  constructor(inventory: Inventory, uids: readonly string[] = [], findings: ConfirmedFindings = []) {
-    this.#inventory = inventory;
+  constructor(verdicts: Pick<RemovalVerdicts, "note">, uids: readonly string[] = [], findings: ConfirmedFindings = []) {
+    this.#verdicts = verdicts;
     const known = new Map(findings.flatMap(([ids, of]) => of.map((uid) => [uid, new Set(ids)] as const)));
     for (const uid of uids) this.#findings.set(uid, known.get(uid));
   }
@@ -72,11 +72,10 @@ export class Confirmations implements Confirmed {
     // A user may confirm deleting a package but not its data objects, such as volumes. Mark those objects as removed, so
     // that they do not delay the package's delete hooks. They stay in the cluster and are listed in the status.
     for (const { live } of others.filter(isData))
-      if (packages.has(live.package ?? "")) this.#inventory.note(live.key, { isRemoved: true });
+      if (packages.has(live.package ?? "")) this.#verdicts.note(live.key, { isRemoved: true });
     const after = judge();
     for (const { live } of others)
-      if (objectToRemove(after.get(live.key)) !== undefined)
-        this.#inventory.note(live.key, { needsConfirmation: true });
+      if (objectToRemove(after.get(live.key)) !== undefined) this.#verdicts.note(live.key, { needsConfirmation: true });
   }
 
   delete(uid: string): void {

@@ -1,16 +1,13 @@
 // The inputs of the prune rules.
 
-import { addonOfFile } from "../../manifest/index.ts";
 import type { Digest, ObjectRef } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { PendingVersion, RemovalPolicies, RemovalPolicy } from "../removal-policy.ts";
 import type { Obstacle } from "../step.ts";
-import type { Finding, Found, Outcome } from "./finding.ts";
-import type { Inventory, InventoryEntry } from "./inventory.ts";
+import type { Found, Outcome } from "./finding.ts";
 import type { Need } from "./needs.ts";
-import type { RemovalEvidence } from "./removal-source.ts";
 import type { RuleName } from "./rule-names.ts";
+import type { RemovalOrder, RemovalVerdict, RemovalVerdicts } from "./verdicts.ts";
 
 /**
  * Returns when an object's pause ends (wall clock, milliseconds); undefined if it is not paused. `file` is the last file
@@ -28,28 +25,13 @@ export type PruneLimit =
   | { readonly kind: "count"; readonly count: number }
   | { readonly kind: "percent"; readonly percent: number };
 
-/** The dependencies between add-ons, including add-ons that were removed from the source. */
-export interface RemovalOrder {
-  readonly isEmpty: boolean;
-  /** The add-on of an object. May be undefined if the add-on has no dependencies and no dependents. */
-  addonOf(live: LiveRecord): string | undefined;
-  /** For a removed add-on: an add-on in the source that still depends on it. */
-  neededBy(addon: string): string | undefined;
-  /** Whether `addon` was removed and `dependent` depended on it, directly or indirectly. */
-  goesBefore(dependent: string, addon: string): boolean;
-}
-
 /** The inputs of a prune rule, other than the removed object itself. They do not include users' confirmations. */
 export interface PruneFacts {
   readonly desired: DesiredSet;
-  readonly inventory: Pick<Inventory, "of" | "holdersOf">;
-  /** Explains why an object may be missing from the source although nobody meant to remove it. Default: none. */
-  readonly source?: RemovalEvidence | undefined;
-  /** The removal policy of each add-on. Default: `{}` for every add-on. */
-  readonly policies?: Pick<RemovalPolicies, "of" | "originOf" | "findingsOf">;
+  readonly verdictOf: RemovalVerdicts["of"];
   readonly order?: RemovalOrder | undefined;
-  /** See `RemovalPolicies.pending`. Default: none. */
-  readonly pending?: readonly PendingVersion[];
+  /** The cluster has never been scanned, so what is found now may have been removed at any time. */
+  readonly isInitialSearch?: boolean;
   /** Whether a desired object has this uid. Prevents deleting an object that is now declared under another API group. */
   readonly isDesiredUid: (uid: string) => boolean;
   /** Objects of the set that were removed and are terminating. */
@@ -74,7 +56,6 @@ export interface PruneFacts {
   readonly legacyPrune: "hold" | "auto" | "ignore";
   /** Pruning is disabled, for example by `--no-prune`. */
   readonly isOff: boolean;
-  readonly pruneSettleMs: number;
   /** See `PrunePolicy.dataSettleMs`. */
   readonly dataSettleMs?: number | undefined;
   /** Default: any number of objects. */
@@ -89,17 +70,8 @@ export interface PruneFacts {
 }
 
 /** An object that exists in the cluster but is no longer desired. */
-export interface Removed {
+export interface Removed extends RemovalVerdict {
   readonly live: LiveRecord;
-  readonly entry: InventoryEntry;
-  /** The file and the add-on that last declared the object, if known. */
-  readonly file: string | undefined;
-  readonly addon: string | undefined;
-  /** See `RemovalOrigin.change`. */
-  readonly change?: number | undefined;
-  readonly policy: RemovalPolicy;
-  /** See `RemovalPolicies.findingsOf`. Default: none. */
-  readonly given?: readonly Finding[] | undefined;
   /**
    * Set if the object's kind is not pruned, but the object must be deleted anyway because `ref` is deleted. `ref` is the
    * object's Namespace, its CRD or, for a webhook, its backend.
@@ -137,10 +109,7 @@ interface RuleRow {
   readonly doc?: readonly [condition: string, outcome: string];
 }
 
-/**
- * A rule that checks each object independently. Its finding replaces those in `Removed.given` that have its name, unless a
- * confirmation could override it and not them.
- */
+/** A rule that checks each object independently. */
 export interface ObjectRule extends RuleRow {
   readonly find: (object: Removed, facts: PruneFacts) => Found | undefined;
 }
@@ -153,11 +122,7 @@ export interface BatchRule extends RuleRow {
   readonly findAll: (batch: Batch, facts: PruneFacts) => Iterable<readonly [key: string, found: Found]>;
 }
 
-/** Looks up what is known about a removed object. */
-export function removedOf(live: LiveRecord, facts: Pick<PruneFacts, "inventory" | "source" | "policies">): Removed {
-  const entry = facts.inventory.of(live.key);
-  const origin = facts.policies?.originOf?.(live.key);
-  const file = origin?.file ?? entry.files[0] ?? facts.source?.fileOf?.(live.ref);
-  const addon = origin?.addon ?? live.package ?? (file === undefined ? undefined : addonOfFile(file));
-  return { live, entry, file, addon, change: origin?.change, policy: facts.policies?.of(addon) ?? {} };
+/** Looks up the controller's verdict. */
+export function removedOf(live: LiveRecord, { verdictOf }: Pick<PruneFacts, "verdictOf">): Removed {
+  return { ...verdictOf(live), live };
 }

@@ -1,10 +1,11 @@
 // Defines findings, which are the prune rules' reasons not to delete a removed object, and combines them into one outcome
 // for each object. Has no side effects.
 
+import type { RuleName } from "./rule-names.ts";
+
 /** One reason not to delete an object now. An object without findings is deleted. */
 export interface Finding {
-  /** The name of the rule. */
-  readonly rule: string;
+  readonly rule: RuleName;
   /**
    * - `ignore`: the object does not belong to the set, and is not reported.
    * - `keep`: the object stays unchanged.

@@ -1,7 +1,6 @@
 import { expect, it } from "vitest";
 import type { LiveRecord } from "../live/record.ts";
-import { desired, desiredSet, judgeIn, live, pruneContext } from "../samples.case.ts";
-import { Inventory } from "./inventory.ts";
+import { desired, desiredSet, judgeIn, live, pruneContext, verdictsAfter } from "../samples.case.ts";
 
 const OBJECTS = {
   crd: { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "", name: "gadgets.example.dev" },
@@ -21,12 +20,14 @@ function waiting(addons: Partial<Record<keyof typeof OBJECTS, string>>): readonl
     return { record: live(ref, addon.endsWith(".yaml") ? {} : { package: addon }), file: addon };
   });
   const rest = desiredSet([desired({ name: "rest" })]);
-  const missing = new Inventory();
-  missing.advance(desiredSet(placed.map(({ record, file }) => desired(record.ref, { origin: { file, line: 1 } }))), 0);
-  missing.advance(rest, 1);
+  const before = desiredSet(placed.map(({ record, file }) => desired(record.ref, { origin: { file, line: 1 } })));
+  const verdictOf = verdictsAfter([
+    [before, 0],
+    [rest, 1],
+  ]);
   const isGadget = ({ ref }: LiveRecord): boolean => ref.kind === "Gadget";
   const records = placed.map(({ record }) => record);
-  const context = { ...pruneContext({ inventory: missing, desired: rest }), pruneLimit: undefined, countOurs: () => 0 };
+  const context = { ...pruneContext({ verdictOf, desired: rest }), pruneLimit: undefined, countOurs: () => 0 };
   const removals = judgeIn(
     records.filter((each) => !isGadget(each)),
     { ...context, leaving: records.filter(isGadget) },

@@ -6,8 +6,8 @@ import { FinishedJobs } from "../live/finished-jobs.ts";
 import { Objects } from "../objects.ts";
 import { desired, desiredSet, live } from "../samples.case.ts";
 import type { Obstacle } from "../step.ts";
+import { DeclaredSets } from "./declared-sets.ts";
 import { RemovalJudge } from "./removal-judge.ts";
-import type { RemovalSource } from "./removal-source.ts";
 
 const KINDS = ["ConfigMap", "Namespace"].map((kind) => ({ group: "", version: "v1", kind }));
 const PRUNE: PrunePolicy = {
@@ -30,7 +30,7 @@ class Fixture {
   scans = 0;
   finds: Obstacle | ErrorCode | undefined;
 
-  constructor(kind: string, source?: RemovalSource) {
+  constructor(kind: string, scanNow?: () => Promise<void>) {
     const objects = new Objects({
       queue: { add: () => {} },
       onStatus: () => {},
@@ -41,7 +41,8 @@ class Fixture {
       if (typeof this.finds === "string") throw new KeelsonError(this.finds, "no answer");
       return this.finds;
     };
-    this.judge = new RemovalJudge({ clock: this.clock, prune: PRUNE, objects, requests: { obstacleTo }, source });
+    const verdicts = scanNow && Object.assign(new DeclaredSets(this.clock, 0), { scanNow });
+    this.judge = new RemovalJudge({ clock: this.clock, prune: PRUNE, objects, requests: { obstacleTo }, verdicts });
     const ref = { group: "", kind, namespace: kind === "Namespace" ? "" : "default", name: "a" };
     const left = live({ kind, namespace: ref.namespace, name: "a" }, { ref });
     this.key = left.key;
@@ -99,13 +100,8 @@ describe("the final check before a delete", () => {
 
   it("scans the source once for all concurrent callers", async () => {
     let scans = 0;
-    const fixture = new Fixture("ConfigMap", {
-      protectedBy: () => undefined,
-      doubtOf: () => undefined,
-      settlesAt: () => 0,
-      scanNow: async () => {
-        scans += 1;
-      },
+    const fixture = new Fixture("ConfigMap", async () => {
+      scans += 1;
     });
 
     expect(await Promise.all([fixture.lastWord(), fixture.lastWord()])).toEqual(["delete", "delete"]);

@@ -1,24 +1,24 @@
 import { Singleflight } from "../../async/index.ts";
-import { parseRefKey } from "../../object/index.ts";
 import type { DesiredSet } from "../desired.ts";
 import type { EngineState } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { isConfirmable, type Kept, objectToRemove, type Removal, recheckAt, type Step } from "../step.ts";
 import type { ShownReasons } from "./confirmations.ts";
-import { type PausedUntil, type PruneFacts, removedOf } from "./facts.ts";
-import { Inventory } from "./inventory.ts";
+import { DeclaredSets } from "./declared-sets.ts";
+import type { PausedUntil, PruneFacts } from "./facts.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
 import { judgeRemovals } from "./removals.ts";
 import { NEED_RULE_NAMES } from "./rules-needs.ts";
 import { candidatesIn, factsOf, type Situation } from "./situation.ts";
+import type { RemovalVerdict, RemovalVerdicts } from "./verdicts.ts";
 
 /** The dependencies of a {@link RemovalJudge}. */
-export interface RemovalJudgePorts extends Omit<Situation, "inventory"> {
+export interface RemovalJudgePorts extends Omit<Situation, "verdicts"> {
+  /** Default: `DeclaredSets`. */
+  readonly verdicts?: RemovalVerdicts | undefined;
   readonly requests: Requests;
-  /** The record of removed objects, shared with the manifest source. Default: a new, empty one. */
-  readonly inventory?: Inventory | undefined;
-  /** The cluster has never been scanned. See `InventoryOptions.isInitialSearch`. */
+  /** The cluster has never been scanned. */
   readonly isInitialSearch?: boolean;
   /** Whether Keelson is changing the cluster, rather than only computing a plan. Default: false. */
   readonly isExecuting?: () => boolean;
@@ -65,13 +65,15 @@ export class RemovalJudge {
   /** Whether applying or deleting another object may unblock a held prune. */
   #awaitsSteps = false;
   #isDue = false;
+  #isInitialSearch: boolean;
   #pausedUntil: PausedUntil | undefined;
   #judgement: Judgement | undefined;
 
   constructor(ports: RemovalJudgePorts, state?: EngineState) {
-    const { clock, requests, inventory = new Inventory(), isInitialSearch = false } = ports;
-    this.#ports = { ...ports, inventory };
-    this.#memory = new PruneMemory(this.#ports, state, isInitialSearch);
+    const { clock, prune, requests, isInitialSearch = false } = ports;
+    this.#ports = { ...ports, verdicts: ports.verdicts ?? new DeclaredSets(clock, prune.settleMs, state?.missing) };
+    this.#isInitialSearch = isInitialSearch;
+    this.#memory = new PruneMemory(this.#ports, state);
     this.#checks = new Singleflight(clock, CHECK_MS);
     this.#reads = new ClusterReads({
       clock,
@@ -91,12 +93,12 @@ export class RemovalJudge {
 
   /** Runs the prune rules now. Returns the outcome for each removal candidate, by key. */
   judge(): ReadonlyMap<string, Removal> {
-    const { clock, objects, source, inventory, isExecuting } = this.#ports;
+    const { clock, objects, verdicts, isExecuting } = this.#ports;
     const [{ generation }, began] = [objects, clock.monotonic()];
     const live = candidatesIn(this.#ports);
-    inventory.see(live);
+    this.#memory.see(live);
     const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
-    let until = source === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
+    let until = verdicts.scanNow === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, recheckAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
     this.#memory.noteKept(kept, isExecuting?.() === true);
@@ -122,29 +124,25 @@ export class RemovalJudge {
     const removal = this.removalOf(key);
     const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? objectToRemove(removal) : undefined;
     if (due !== undefined) await this.#reads.beforeDeleting(due, signal);
-    const { source } = this.#ports;
-    if (source !== undefined)
-      await this.#checks.run("source", signal, () => source.scanNow(signal).then(() => this.#forget()));
+    const { verdicts } = this.#ports;
+    const scan = async (): Promise<void> => {
+      await verdicts.scanNow?.(signal);
+      this.#forget();
+    };
+    if (verdicts.scanNow !== undefined) await this.#checks.run("source", signal, scan);
     return this.removalOf(key);
   }
 
-  /** In how many milliseconds a missing object counts as really removed: 0 if it does now, Infinity if an error may hide it. */
-  leavesInMs(key: string): number {
-    const { source, clock, objects } = this.#ports;
-    const ref = parseRefKey(key);
-    // While the whole set is pinned, the source does not decide what is desired.
-    if (source === undefined || objects.desired.isHeld) return 0;
-    if (source.protectedBy(ref) !== undefined || source.doubtOf(ref) !== undefined) return Infinity;
-    if (objects.desired.policies?.findingsOf?.(key).some(({ doubt }) => doubt !== undefined)) return Infinity;
-    return Math.max(0, source.settlesAt(ref) - clock.monotonic());
+  /** The controller's verdict on an object that is not desired. It need not exist. */
+  verdictOf(object: Pick<LiveRecord, "key" | "package">): RemovalVerdict {
+    return this.#ports.verdicts.of(object);
   }
 
   /** Reads everything that the rules need for a plan, so that the plan matches what an apply would do. */
   async checkContents(signal: AbortSignal): Promise<void> {
     const toRemove = [...this.judge().values()].flatMap((each) => objectToRemove(each) ?? []);
-    await Promise.all(
-      toRemove.filter((live) => !this.#isSettling(live)).map((live) => this.#reads.beforeDeleting(live, signal)),
-    );
+    if (toRemove.length > 0 && this.#ports.verdicts.isSettling !== true)
+      await Promise.all(toRemove.map((live) => this.#reads.beforeDeleting(live, signal)));
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
 
@@ -191,13 +189,6 @@ export class RemovalJudge {
     this.#memory.confirmations.delete(digest);
   }
 
-  /** The add-on that last declared an object, if known. */
-  lastAddonOf(live: LiveRecord): string | undefined {
-    const { objects, inventory, source } = this.#ports;
-    const origin = objects.desired.policies?.originOf?.(live.key);
-    return origin?.addon ?? removedOf(live, { inventory, source }).addon;
-  }
-
   /** Whether an add-on is paused as a whole. */
   isPaused(addon: string): boolean {
     const anyObject = { group: "", kind: "", namespace: "", name: "" };
@@ -211,7 +202,7 @@ export class RemovalJudge {
 
   /** Whether the first full scan of the cluster is still pending. */
   get isInitialSearch(): boolean {
-    return this.#ports.inventory.isInitialSearch;
+    return this.#isInitialSearch;
   }
 
   /**
@@ -219,7 +210,10 @@ export class RemovalJudge {
    * unwatched kinds.
    */
   endInitialSearch(found: readonly string[]): void {
-    this.#ports.inventory.endInitialSearch([...found, ...[...this.#ports.objects.candidates].map(({ key }) => key)]);
+    const { objects, verdicts } = this.#ports;
+    for (const key of this.#isInitialSearch ? [...found, ...[...objects.candidates].map(({ key }) => key)] : [])
+      if (verdicts.of({ key }).reported.isLeftOver === undefined) verdicts.note(key, { isLeftOver: true });
+    this.#isInitialSearch = false;
     this.#forget();
   }
 
@@ -246,20 +240,11 @@ export class RemovalJudge {
     this.#forget();
   }
 
-  /** The state that must survive a restart. For the arguments see `Knowledge`. */
+  /** The state that must survive a restart. For the arguments see `Remaining`. */
   state(isComplete: boolean, isUnavailable: (key: string) => boolean): PruneState {
     // The rules record which objects need a confirmation.
     this.#current();
     return this.#memory.state({ isComplete, isUnavailable });
-  }
-
-  /**
-   * Whether the source's files are still changing. During that time, a removed object is reported as waiting even if a rule
-   * would keep it.
-   */
-  #isSettling({ ref }: LiveRecord): boolean {
-    const { source, clock, objects } = this.#ports;
-    return !objects.desired.isHeld && source !== undefined && source.settlesAt(ref) > clock.monotonic();
   }
 
   #current(): ReadonlyMap<string, Removal> {
@@ -274,7 +259,11 @@ export class RemovalJudge {
 
   #facts(): PruneFacts {
     const { prune, isExecuting } = this.#ports;
-    const switches = { isExecuting: isExecuting?.() ?? false, isOff: prune.isOff || !this.#isOn };
+    const switches = {
+      isExecuting: isExecuting?.() ?? false,
+      isOff: prune.isOff || !this.#isOn,
+      isInitialSearch: this.#isInitialSearch,
+    };
     return factsOf(this.#ports, { ...this.#reads.facts, ...switches, pausedUntil: this.#pausedUntil });
   }
 }

@@ -8,8 +8,8 @@ import {
   type PruneContext,
   pruneContext,
   resource as resourceOf,
+  verdictsAfter,
 } from "../samples.case.ts";
-import { Inventory } from "./inventory.ts";
 
 const MINUTE = 60_000;
 const rest = desired({ name: "rest" });
@@ -20,11 +20,15 @@ const definition = (name: string): LiveRecord =>
 
 /** The outcome for an object that was removed `minutes` after a custom resource that is stuck terminating. */
 function judged(left: LiveRecord, minutes: number, confirmed: readonly string[] = []) {
-  const missing = new Inventory();
-  missing.advance(desiredSet([desired(gadget.ref), desired(left.ref), rest]), 0);
-  missing.advance(desiredSet([desired(left.ref), rest]), 1);
-  missing.advance(desiredSet([rest]), 1 + minutes * MINUTE);
-  const context = pruneContext({ inventory: missing, desired: desiredSet([rest]), confirmed: new Set(confirmed) });
+  const verdictOf = verdictsAfter(
+    [
+      [desiredSet([desired(gadget.ref), desired(left.ref), rest]), 0],
+      [desiredSet([desired(left.ref), rest]), 1],
+      [desiredSet([rest]), 1 + minutes * MINUTE],
+    ],
+    120 * MINUTE,
+  );
+  const context = pruneContext({ verdictOf, desired: desiredSet([rest]), confirmed: new Set(confirmed) });
   const more = { pruneLimit: undefined, countOurs: () => 0, leaving: [gadget] };
   return judgeIn([left], { ...context, ...more }).get(left.key);
 }

@@ -4,7 +4,8 @@ import type { LiveRecord } from "../live/record.ts";
 import type { Kept, Reason, Removal } from "../step.ts";
 import { isContainer } from "./contents.ts";
 import { type Batch, type BatchRule, type PruneFacts, type Removed, removedOf } from "./facts.ts";
-import { type Finding, isBrief, isHolding, isOverridable, type Outcome, outcomeOf } from "./finding.ts";
+import { type Finding, isBrief, isHolding, type Outcome, outcomeOf } from "./finding.ts";
+import { QUESTIONS, type RuleName } from "./rule-names.ts";
 import { RULES } from "./rules.ts";
 import { backendsOf } from "./rules-needs.ts";
 import { isWithin } from "./rules-order.ts";
@@ -30,10 +31,7 @@ export function judgeRemovals(
   facts: PruneFacts,
   confirmed: Confirmed = NOTHING_CONFIRMED,
 ): ReadonlyMap<string, Removal> {
-  const objects = [...candidates].map((live) => ({
-    ...removedOf(live, facts),
-    given: facts.policies?.findingsOf?.(live.key),
-  }));
+  const objects = [...candidates].map((live) => removedOf(live, facts));
   const first = new Judgement(objects, facts, confirmed);
   // Some objects must be deleted although their kind is not pruned, for example because their Namespace is deleted. The
   // first run of the rules keeps them, and a run never reverses that decision. So mark them with `takenBy`, and run the
@@ -50,16 +48,23 @@ export function judgeRemovals(
  */
 interface Row {
   readonly object: Removed;
-  /** The reasons not to delete the object, keyed by their rank: the rule's index in `RULES`, plus a fraction. Undefined until a rule matches. */
+  /** The reasons not to delete the object, keyed by `rankOf`. Undefined until a rule matches. */
   findings: Map<number, Finding> | undefined;
   outcome: Outcome;
 }
 
 const DELETED: Outcome = { open: [], primary: undefined };
-const OBJECT_RULES = RULES.flatMap((rule, at) => {
-  const isFirst = RULES.findIndex(({ name }) => name === rule.name) === at;
-  return "find" in rule ? [{ name: rule.name, find: rule.find, at, isFirst }] : [];
-});
+const OBJECT_RULES = RULES.flatMap((rule, at) => ("find" in rule ? { ...rule, at } : []));
+const PLACES: ReadonlyMap<string, number> = new Map(
+  Object.values(QUESTIONS)
+    .flat()
+    .map((name, place) => [name, place]),
+);
+
+/** Orders findings by their rule's name, and then by `at`: an index in `RULES`, or a higher one for the controller's. */
+function rankOf(name: RuleName, at: number): number {
+  return (PLACES.get(name) ?? 0) + at / (at + 1);
+}
 
 class Judgement implements Batch {
   readonly objects: readonly Removed[];
@@ -120,14 +125,15 @@ class Judgement implements Batch {
       if (!found.has(key)) found.set(key, { ...each, rule: rule.name });
     if (found.size === 0 && !this.#hasFound.has(at)) return false;
     this.#hasFound.add(at);
+    const rank = rankOf(rule.name, at);
     let hasGrown = false;
     for (const [key, row] of this.#rows) {
-      const [before, now] = [row.findings?.get(at), found.get(key)];
+      const [before, now] = [row.findings?.get(rank), found.get(key)];
       const [held, holds] = [before !== undefined && isHolding(before), now !== undefined && isHolding(now)];
       if (before === now || (held && !holds)) continue;
       row.findings ??= new Map();
-      if (now === undefined) row.findings.delete(at);
-      else row.findings.set(at, now);
+      if (now === undefined) row.findings.delete(rank);
+      else row.findings.set(rank, now);
       row.outcome = this.#decide(row.object, row.findings);
       hasGrown ||= holds && !held;
     }
@@ -146,21 +152,14 @@ function findingsOf(object: Removed, facts: PruneFacts): Row["findings"] {
     findings ??= new Map();
     findings.set(rank, finding);
   };
-  for (const { name, find, at, isFirst } of OBJECT_RULES) {
+  for (const { name, find, at } of OBJECT_RULES) {
     const found = find(object, facts);
-    const own = found && { ...found, rule: name };
-    if (own !== undefined) add(at, own);
-    if (!isFirst) continue;
-    object.given?.forEach((each, index, { length }) => {
-      if (each.rule === name && !replaces(own, each)) add(at + (index + 1) / (length + 1), each);
-    });
+    if (found !== undefined) add(rankOf(name, at), { ...found, rule: name });
   }
+  // The rule `not-confirmed` reports the controller's findings of that name, if no other asks for a confirmation.
+  for (const [at, each] of object.findings.entries())
+    if (each.rule !== "not-confirmed") add(rankOf(each.rule, RULES.length + at), each);
   return findings;
-}
-
-/** A rule's own finding has more detail than the controller's. It must not make the deletion easier. */
-function replaces(own: Finding | undefined, given: Finding): boolean {
-  return own !== undefined && (!isOverridable(own) || isOverridable(given));
 }
 
 /**
@@ -194,7 +193,7 @@ function takenAlong(batch: Batch, { needs = [], isListExplicit }: PruneFacts): R
   return taken;
 }
 
-function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): Removal {
+function removalOf({ live, addon, sinceMs }: Removed, batch: Batch, now: number): Removal {
   const outcome = batch.outcomeOf(live.key);
   if (outcome === undefined) return { kind: "ignored" };
   const { primary, open } = outcome;
@@ -211,7 +210,7 @@ function removalOf({ live, addon, entry }: Removed, batch: Batch, now: number): 
   const { message, untilMs = 0, after, rule } = primary;
   const reason = isBrief(primary) ? undefined : message;
   const waiting = { kind: "waiting", live, untilMs, reason, after, filter: rule, findings, addon } as const;
-  if (reason !== undefined || now - entry.sinceMs < REPORTED_AFTER_MS) return waiting;
+  if (reason !== undefined || now - sinceMs < REPORTED_AFTER_MS) return waiting;
   const brief = {
     ...primary,
     message: "the source is changing, or a change is being applied",

@@ -1,4 +1,4 @@
-// The fourth group of prune rules: does a remaining object still need the removed one?
+// Prune rules: does a remaining object still need the removed one?
 
 import { describeRef, isCustomResource, isWorkload, parseRefKey } from "../../object/index.ts";
 import { declaredWithin, describeSome, isContainer } from "./contents.ts";
@@ -12,7 +12,7 @@ type Findings = Iterable<readonly [string, Found]>;
 
 const RECHECK_MS = 200;
 /** How long to wait before checking a delayed deletion again. A file change triggers the check immediately. */
-export const INTERVAL_MS = 60_000;
+const INTERVAL_MS = 60_000;
 
 /**
  * The rules that check dependencies between objects ({@link Need}). Their results can change only when the dependencies are
@@ -126,7 +126,26 @@ export function* callersOf(
   }
 }
 
-function* claimOwners(_: Batch, facts: PruneFacts): Findings {
+/** The claims of a protected custom resource are not read, because it is never deleted. It may own some. */
+function* passwordsOfOwners(batch: Batch, { needs = [] }: PruneFacts): Findings {
+  const owners = [
+    ...needs.flatMap(({ kind, by }) => (kind === "claims" ? (batch.get(by) ?? []) : [])),
+    ...batch.objects.filter(({ live }) => isCustomResource(live.ref) && live.isPruneDisabled),
+  ];
+  for (const { live, addon, isGenerated, findings } of batch.objects) {
+    if (live.ref.kind !== "Secret" || isGenerated !== true || findings.some(({ isData }) => isData)) continue;
+    if (owners.some((owner) => owner.addon === addon)) yield [live.key, neededByVolumes(addon)];
+  }
+}
+
+/** The finding for a Secret with generated values that stays with the volumes of its package. */
+export function neededByVolumes(addon: string | undefined): Found {
+  const message = `the volumes of package ${addon} may need its generated values`;
+  return { effect: "confirm", message, isLeftOver: true, isData: true };
+}
+
+function* claimOwners(batch: Batch, facts: PruneFacts): Findings {
+  yield* passwordsOfOwners(batch, facts);
   for (const need of facts.needs ?? []) {
     if (need.kind !== "claims") continue;
     const found = { message: describeOwned(need), isData: true };
@@ -195,8 +214,8 @@ function isTogether(a: Removed, b: Removed): boolean {
 }
 
 /** Blocks the deletion of a removed add-on while another add-on that depends on it still exists. */
-function* dependencies(batch: Batch, { order, desired }: PruneFacts): Findings {
-  if (order === undefined || order.isEmpty || desired.isHeld) return;
+function* dependencies(batch: Batch, { order }: PruneFacts): Findings {
+  if (order === undefined || order.isEmpty) return;
   const held = new Map<string, string>();
   for (const { live } of batch.objects) {
     const addon = order.addonOf(live);

@@ -1,4 +1,4 @@
-// The last group of prune rules: must another object be deleted first? A confirmation does not change the order.
+// Prune rules: must another object be deleted first? A confirmation does not change the order.
 
 import { formatDuration } from "../../async/index.ts";
 import { describeRef, holdsData, isCustomResource, parseRefKey } from "../../object/index.ts";
@@ -7,12 +7,9 @@ import { isContainer } from "./contents.ts";
 import { type Batch, type PruneFacts, type Removed, type Rule, removedOf } from "./facts.ts";
 import { type Finding, type Found, isHolding } from "./finding.ts";
 import { definedGroup, operatorsAmong } from "./operators.ts";
-import { callersOf, INTERVAL_MS } from "./rules-needs.ts";
+import { callersOf } from "./rules-needs.ts";
 
 type Findings = Iterable<readonly [string, Found]>;
-
-/** The name of the rule that delays confirmed deletions until the package's pre-delete hooks have run. */
-export const HOOKS_FIRST = "hooks-first";
 
 const WEBHOOK_MS = 200;
 const DEPENDENT_MS = 500;
@@ -30,29 +27,12 @@ export const ORDER_RULES: readonly Rule[] = [
     findAll: dependentsFirst,
   },
   {
-    // Only the add-on controller finds this: see `RemovalPolicies.findingsOf`.
-    name: "new-leader",
-    doc: [
-      "A daemon that reads a directory has just begun to lead, and may have [started in the middle of a copy](#a-new-leader).",
-      "deleted when it has led for ten seconds",
-    ],
-    find: () => undefined,
-  },
-  {
     name: "data-just-left",
     doc: [
       "It is a plain claim, PersistentVolume, Namespace or CRD, and a daemon has missed it for less than one check interval (60 s).",
       "deleted when that time has passed, or you have confirmed another finding",
     ],
     findAll: recentData,
-  },
-  {
-    name: HOOKS_FIRST,
-    doc: ["The pre-delete hooks of its package have not finished.", "deleted when they have"],
-    find: ({ policy: { hold } }, { now }) =>
-      hold?.waitsFor === undefined
-        ? undefined
-        : ordered(hold.waitsFor, "the pre-delete hooks have finished", now + INTERVAL_MS),
   },
   {
     name: "resources-first",
@@ -80,18 +60,18 @@ function toRemove(batch: Batch): readonly Removed[] {
 }
 
 /** kube-addon-manager looked once in each interval, so a folder that was missing for a moment rarely cost it any data. */
-function* recentData(batch: Batch, { dataSettleMs = 0, policies, now }: PruneFacts): Findings {
-  for (const { live, entry } of dataSettleMs === 0 ? [] : toRemove(batch)) {
+function* recentData(batch: Batch, { dataSettleMs = 0, now }: PruneFacts): Findings {
+  for (const { live, sinceMs, removedAt = sinceMs } of dataSettleMs === 0 ? [] : toRemove(batch)) {
     if (live.package !== undefined || !holdsData(live.ref) || batch.isRequested(live)) continue;
-    const untilMs = (policies?.originOf?.(live.key)?.removedAt ?? entry.sinceMs) + dataSettleMs;
+    const untilMs = removedAt + dataSettleMs;
     const until = `it has been missing for ${formatDuration(dataSettleMs)}`;
     if (untilMs > now) yield [live.key, ordered("it has data, and its file may return", until, untilMs)];
   }
 }
 
 function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
-  const { order, desired, leaving = [], isExecuting, now } = facts;
-  if (order === undefined || order.isEmpty || desired.isHeld || isExecuting !== true) return;
+  const { order, leaving = [], isExecuting, now } = facts;
+  if (order === undefined || order.isEmpty || isExecuting !== true) return;
   const objects = toRemove(batch).map(({ live }) => live);
   const awaited = [...new Set([...objects, ...leaving].flatMap((live) => order.addonOf(live) ?? []))];
   // Two ordering rules can contradict each other: an add-on is deleted before the add-ons that it depends on, and a webhook
@@ -100,7 +80,7 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
   const early = new Set<string>();
   for (const [key, backends] of callersOf(batch, facts)) {
     const caller = batch.get(key);
-    if (caller === undefined || caller.policy.hold !== undefined) continue;
+    if (caller === undefined || isHeldByPackage(caller)) continue;
     if (backends.some(({ live }) => batch.isBeingRemoved(live.key) && isDeletedBefore(live, caller.live, facts)))
       early.add(key);
   }
@@ -111,6 +91,10 @@ function* dependentsFirst(batch: Batch, facts: PruneFacts): Findings {
     const message = `add-on ${first} depends on ${addon} and is deleted first`;
     yield [live.key, ordered(message, `${first} is gone`, now + DEPENDENT_MS)];
   }
+}
+
+function isHeldByPackage({ findings }: Removed): boolean {
+  return findings.some(({ rule }) => rule === "package-hold");
 }
 
 /** Whether `live` must be deleted before `other`, because its add-on depends on the add-on of `other`. */
@@ -134,7 +118,7 @@ function* resourcesFirst(batch: Batch, facts: PruneFacts): Findings {
   const mayOperate = operatorsAmong(batch.objects);
   const isTogether = (a: Removed, b: Removed): boolean => {
     if (!mayOperate(a, b) || isDeletedBefore(a.live, b.live, facts)) return false;
-    const [one, other] = [a.entry.sinceMs, b.entry.sinceMs];
+    const [one, other] = [a.sinceMs, b.sinceMs];
     return one === other || Math.abs(one - other) <= TOGETHER_MS || [a.live, b.live].every(batch.isRequested);
   };
   for (const object of objects) {
@@ -159,10 +143,7 @@ function* webhooksFirst(batch: Batch, facts: PruneFacts): Findings {
     // add-on depends on the webhook's package, and that package has delete hooks. The webhook then waits for the hooks, and
     // the hooks wait until the backend's add-on is deleted.
     for (const { live } of backends)
-      if (
-        batch.isBeingRemoved(live.key) &&
-        !(caller.policy.hold !== undefined && isDeletedBefore(live, caller.live, facts))
-      )
+      if (batch.isBeingRemoved(live.key) && !(isHeldByPackage(caller) && isDeletedBefore(live, caller.live, facts)))
         yield [live.key, ordered(message, until, untilMs)];
   }
 }

@@ -1,9 +1,9 @@
-// The second group of prune rules: does the removed object belong to Keelson?
+// Prune rules: does the removed object belong to Keelson?
 
 import type { PackageRef } from "../../manifest/index.ts";
 import { describeRef, groupKindKey, holdsData, refKey, SYSTEM_NAMESPACES } from "../../object/index.ts";
 import type { LiveRecord } from "../live/record.ts";
-import type { Batch, ObjectRule, PruneFacts, Removed, Rule } from "./facts.ts";
+import type { Batch, PruneFacts, Removed, Rule } from "./facts.ts";
 import type { Found } from "./finding.ts";
 
 const IGNORE: Found = { effect: "ignore", message: "" };
@@ -16,12 +16,7 @@ export function leftOver(message: string): Found {
   return { effect: "confirm", message, isLeftOver: true };
 }
 
-/** The rules that run before all other groups. They match objects that the set must not delete. */
-export const FOREIGN_RULES: readonly ObjectRule[] = [
-  {
-    name: "unmanaged",
-    find: ({ policy }) => (policy.orphan === undefined ? undefined : { effect: "orphan", message: policy.orphan }),
-  },
+export const OWNERSHIP_RULES: readonly Rule[] = [
   { name: "not-of-the-class", find: ({ live }) => (live.classLabels.length === 0 ? IGNORE : undefined) },
   { name: "same-object", find: ({ live }, { isDesiredUid }) => (isDesiredUid(live.uid) ? IGNORE : undefined) },
   { name: "terminating", find: ({ live }) => (live.terminating === undefined ? undefined : IGNORE) },
@@ -37,9 +32,14 @@ export const FOREIGN_RULES: readonly ObjectRule[] = [
       return !hasApplyEntry && isOthers ? IGNORE : undefined;
     },
   },
-];
-
-export const OWNERSHIP_RULES: readonly Rule[] = [
+  {
+    name: "mentioned",
+    doc: ["Its document is still there but is skipped, for example because of a mistyped mode label.", "stays"],
+    find: ({ live }, { desired }) => {
+      const message = "its document is still in the directory, but is skipped: see keelson lint";
+      return desired.mentioned.has(live.key) ? { effect: "keep", doubt: "first", message } : undefined;
+    },
+  },
   {
     name: "protected",
     doc: ["It is `default`, `kube-system`, `kube-public`, `kube-node-lease`, or part of Keelson.", "stays (orphaned)"],
@@ -133,17 +133,6 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
         : undefined,
   },
   {
-    name: "package-data",
-    doc: [
-      "It is a Secret with generated values, and was removed together with a volume claim of its chart, or with a StatefulSet that has claim templates. Or the last version that had it is no longer stored, so Keelson cannot tell.",
-      "needs confirmation (leftover)",
-    ],
-    find: ({ live, policy }) =>
-      live.ref.kind === "Secret" && policy.passwords?.has(live.key) === true
-        ? { ...leftOver(`the volumes of package ${live.package} may need its generated values`), isData: true }
-        : undefined,
-  },
-  {
     name: "not-in-prune-list",
     doc: [
       "Its kind is not in the [prune list](configuration.md#prune-lists). Packages ignore the default list, but follow one that you set.",
@@ -157,9 +146,10 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
   {
     name: "left-before",
     doc: ["It was removed before `--prune-all-kinds` was set.", "needs confirmation (leftover)"],
-    find: (object, { isUnlisted, isPrunable }) => {
+    find: (object, { isUnlisted, isPrunable, isInitialSearch }) => {
       const { ref, package: of } = object.live;
-      return of === undefined && object.entry.isLeftOver && isPrunable(ref) && isUnlisted?.(ref) === true
+      const isLeftOver = object.reported.isLeftOver ?? isInitialSearch;
+      return of === undefined && isLeftOver && isPrunable(ref) && isUnlisted?.(ref) === true
         ? forItsKind(object, "it was removed before --prune-all-kinds was set")
         : undefined;
     },
@@ -215,8 +205,8 @@ function forItsKind({ takenBy }: Removed, message: string): Found | undefined {
 
 function* besideAdopted(batch: Batch): Iterable<readonly [string, Found]> {
   const adopting = new Set<string | undefined>();
-  for (const { live, policy } of batch.objects) {
-    if (!live.isAdopted || policy.isPresent === true || !batch.mayGo(live.key)) continue;
+  for (const { live, isAddonPresent } of batch.objects) {
+    if (!live.isAdopted || isAddonPresent === true || !batch.mayGo(live.key)) continue;
     if (batch.outcomeOf(live.key)?.open.some(({ rule }) => rule === "adopted")) adopting.add(live.package);
   }
   if (adopting.size === 0) return;

@@ -1,6 +1,6 @@
-// The fifth group of prune rules: may Keelson delete the object now, without a confirmation?
+// Prune rules: may Keelson delete the object now, without a confirmation?
 
-import { holdsData, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../../object/index.ts";
+import { holdsData } from "../../object/index.ts";
 import { describePause } from "../step.ts";
 import type { Batch, PruneFacts, Rule } from "./facts.ts";
 import { type Finding, type Found, isBrief, isHolding } from "./finding.ts";
@@ -11,37 +11,17 @@ const BY_OTHERS: ReadonlySet<string> = new Set<RuleName>(["dependency", "backend
 export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "switched-off",
-    doc: ["`--no-prune` is set, or its add-on has an invalid entry in the control ConfigMap.", "stays"],
-    find: ({ policy }, { isOff }) => {
-      const message = isOff ? "pruning is disabled" : policy.keep;
-      return message === undefined ? undefined : { effect: "keep", message };
-    },
-  },
-  {
-    name: "package-hold",
-    doc: [
-      "Its chart holds its own deletions, for example because it has delete hooks: see [packages](packages.md#pruning).",
-      "needs confirmation for delete hooks; otherwise deleted when the cause ends (held)",
-    ],
-    find: ({ policy: { hold } }) => {
-      if (hold === undefined) return undefined;
-      const { reason: message, waitsFor, until = "this no longer applies" } = hold;
-      return waitsFor === undefined
-        ? { effect: "wait", isStuck: true, message, until }
-        : { effect: "confirm", isWarning: true, message };
-    },
+    doc: ["`--no-prune` is set.", "stays"],
+    find: (_, { isOff }) => (isOff ? { effect: "keep", message: "pruning is disabled" } : undefined),
   },
   {
     name: "prune-confirm",
     doc: [
-      "It has `keelson.dev/prune: confirm`, or its package's descriptor has, and the whole package is [removed](#asking-for-a-confirmation). Or it has Flux's `kustomize.toolkit.fluxcd.io/prune: disabled`, or Argo CD's sync option `Prune` or `Delete` with the value `false` or `confirm`.",
+      "It has [`keelson.dev/prune: confirm`](#asking-for-a-confirmation), Flux's `kustomize.toolkit.fluxcd.io/prune: disabled`, or Argo CD's sync option `Prune` or `Delete` with the value `false` or `confirm`.",
       "needs confirmation",
     ],
-    find: ({ live: { confirmationMark: mark }, addon, policy }) => {
-      if (policy.needsConfirmation === true)
-        return { effect: "confirm", message: `package ${addon} is marked ${PRUNE_ANNOTATION}: ${PRUNE_CONFIRM}` };
-      return mark === undefined ? undefined : { effect: "confirm", message: `it is marked ${mark.key}: ${mark.value}` };
-    },
+    find: ({ live: { confirmationMark: mark } }) =>
+      mark && { effect: "confirm", message: `it is marked ${mark.key}: ${mark.value}` },
   },
   {
     name: "paused",
@@ -61,7 +41,7 @@ export const PERMISSION_RULES: readonly Rule[] = [
   {
     name: "not-confirmed",
     doc: [
-      "It is in no inventory, for example after the state was lost. Or it needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold. Or its last manifest protected it or made it `EnsureExists`, but was [never applied](#protections-that-were-not-applied).",
+      "It needed a confirmation for a reason that has ended, or the confirmation of other objects would have ended its hold.",
       "needs confirmation",
     ],
     findAll: notConfirmed,
@@ -90,12 +70,12 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
     if (!isBrief(batch.outcomeOf(live.key)?.primary)) yield [live.key, { effect: "confirm", message }];
 }
 
-/** Once an object has been reported as needing a confirmation, blocks its deletion until a user confirms that object. */
+/** Asks for a confirmation that was promised, or that the controller wants, unless another finding asks for one already. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
   const message = "it was held or about to be protected, and no confirmation has listed it";
-  for (const { live, entry, given } of batch.objects) {
-    const found = given?.find(({ rule }) => rule === "not-confirmed");
-    if ((found === undefined && entry.needsConfirmation !== true) || batch.isRequested(live)) continue;
+  for (const { live, reported, findings } of batch.objects) {
+    const found = findings.find(({ rule }) => rule === "not-confirmed");
+    if ((found === undefined && reported.needsConfirmation !== true) || batch.isRequested(live)) continue;
     if (batch.outcomeOf(live.key)?.open.some(({ effect, rule }) => effect === "confirm" && rule !== "not-confirmed"))
       continue;
     yield [live.key, { effect: "confirm", message: found?.message ?? message, isLeftOver: holdsData(live.ref) }];

@@ -1,27 +1,20 @@
-import { policiesFrom } from "../deprecated-policies.ts";
 import type { DesiredObject } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
-import { desired, desiredSet, live, type PruneContext } from "../samples.case.ts";
-import { Inventory } from "./inventory.ts";
-import type { RemovalEvidence } from "./removal-source.ts";
+import { desired, desiredSet, live, type PruneContext, saying, verdictsAfter } from "../samples.case.ts";
 
 export const other: DesiredObject = desired({ name: "other" });
 
-/**
- * An inventory in which ConfigMap `a` was removed from the source while the files in `broken` were unreadable, or while the
- * directory was empty.
- */
-export function leftBeside(broken: readonly string[], isEmpty = false): Inventory {
-  const tracker = new Inventory();
-  tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
-  tracker.advance(desiredSet(isEmpty ? [] : [other], { broken }), 0);
-  if (isEmpty) tracker.advance(desiredSet([other], { broken }), 0);
-  return tracker;
-}
-
-/** A RemovalEvidence stub that blocks no prune by default. `changes` overrides its methods. */
-export function evidenceWith(changes: Partial<RemovalEvidence>): RemovalEvidence {
-  return { protectedBy: () => undefined, doubtOf: () => undefined, settlesAt: () => 0, ...changes };
+/** The verdicts after ConfigMap `a` was removed while the files in `broken` were unreadable, or the directory was empty. */
+export function leftBeside(broken: readonly string[], isEmpty = false, now?: number): PruneContext["verdictOf"] {
+  const sets = [
+    desiredSet([desired({ name: "a" }), other]),
+    ...(isEmpty ? [desiredSet([], { broken })] : []),
+    desiredSet([other], { broken }),
+  ];
+  return verdictsAfter(
+    sets.map((set) => [set, 0]),
+    now,
+  );
 }
 
 /**
@@ -37,24 +30,13 @@ export interface Row {
   readonly context?: Partial<PruneContext>;
 }
 
-const withPackage = (state: "failed" | "unmanaged") =>
-  policiesFrom({ packages: new Map([["dns", { input: "v1:x", rendered: undefined, state }]]) }, {});
-const REJECTED = {
-  digest: "v1:b",
-  addon: "b.yaml",
-  isNew: true,
-  isDelayed: false,
-  state: "failed",
-  reason: "b failed",
-} as const;
-
 export const rows: readonly Row[] = [
   {
     row: "its package is Unmanaged",
     filter: "unmanaged",
     verdict: "release",
     live: { package: "dns" },
-    context: { policies: withPackage("unmanaged") },
+    context: { verdictOf: saying({ findings: [{ rule: "unmanaged", effect: "orphan", message: "Unmanaged" }] }) },
   },
   { row: "no class label", filter: "not-of-the-class", verdict: "ignore", live: { classLabels: [] } },
   {
@@ -77,68 +59,30 @@ export const rows: readonly Row[] = [
     live: { isRestored: false, hasApplyEntry: false, hasLastApplied: false },
   },
   {
-    row: "it waits for a dependency",
-    filter: "delayed",
-    verdict: "keep",
-    context: { desired: desiredSet([other], { delayed: new Map([["ConfigMap/default/a", desired({ name: "a" })]]) }) },
-  },
-  {
-    row: "a rolled-back add-on declares it, and the rollback does not cover it",
-    filter: "delayed",
-    verdict: "keep",
-    context: {
-      desired: desiredSet([other], {
-        policies: { of: () => ({}), pending: [], withheld: new Map([["ConfigMap/default/a", Infinity]]) },
-      }),
-    },
-  },
-  {
     row: "its document is there, unlabelled",
     filter: "mentioned",
     verdict: "keep",
     context: { desired: desiredSet([other], { mentioned: new Set(["ConfigMap/default/a"]) }) },
   },
   {
-    row: "a document that cannot be resolved names it",
-    filter: "unresolved",
-    verdict: "keep",
-    isConfirmable: true,
-    context: { source: evidenceWith({ protectedBy: () => "a.yaml:3 cannot be resolved" }) },
-  },
-  {
     row: "behind an unreadable document",
     filter: "behind-a-problem",
     verdict: "keep",
     isConfirmable: true,
-    context: { inventory: leftBeside(["b.yaml@x"]) },
+    context: { verdictOf: leftBeside(["b.yaml@x"]) },
   },
   {
     row: "since the directory was empty",
     filter: "source-was-empty",
     verdict: "keep",
     isConfirmable: true,
-    context: { inventory: leftBeside([], true) },
-  },
-  {
-    row: "the source does not really say so",
-    filter: "doubtful-source",
-    verdict: "keep",
-    isConfirmable: true,
-    context: { source: evidenceWith({ doubtOf: () => "a.yaml declares nothing" }) },
+    context: { verdictOf: leftBeside([], true) },
   },
   {
     row: "left a moment ago",
     filter: "just-left",
     verdict: "wait",
-    context: { inventory: leftBeside([]), now: 1_999 },
-  },
-  {
-    row: "its package has no render",
-    filter: "package-not-rendered",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { package: "dns" },
-    context: { policies: withPackage("failed") },
+    context: { verdictOf: leftBeside([], false, 1_999), now: 1_999 },
   },
   { row: "Keelson's own", filter: "protected", verdict: "release", live: { isKeelsonOwn: true } },
   { row: "prune disabled", filter: "prune-disabled", verdict: "keep", live: { isPruneDisabled: true } },
@@ -208,7 +152,7 @@ export const rows: readonly Row[] = [
     filter: "left-before",
     verdict: "keep",
     isConfirmable: true,
-    context: { isUnlisted: () => true, inventory: new Inventory().open(undefined, { isInitialSearch: true }) },
+    context: { isUnlisted: () => true, isInitialSearch: true, verdictOf: saying({}) },
   },
   {
     row: "labels without our proof, last-applied",
@@ -229,21 +173,11 @@ export const rows: readonly Row[] = [
     filter: "change-incomplete",
     verdict: "keep",
     isConfirmable: true,
-    context: { pending: [REJECTED] },
-  },
-  {
-    row: "a claim that an automatic rollback lacks",
-    filter: "rollback-data",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { package: undefined, ref: { group: "", kind: "PersistentVolumeClaim", namespace: "default", name: "a" } },
-    context: { policies: policiesFrom({ rolledBack: new Set(["dns/"]) }, {}) },
-  },
-  {
-    row: "its upgrade is not healthy",
-    filter: "upgrade-not-healthy",
-    verdict: "wait",
-    context: { policies: { of: () => ({ wait: { reason: "not healthy", isConfirmable: false } }) } },
+    context: {
+      verdictOf: saying({
+        findings: [{ rule: "change-incomplete", effect: "wait", isStuck: true, message: "b failed" }],
+      }),
+    },
   },
   {
     row: "a rollout needs it",
@@ -261,14 +195,6 @@ export const rows: readonly Row[] = [
     context: { desired: desiredSet([desired({ namespace: "apps" })]) },
   },
   { row: "paused", filter: "switched-off", verdict: "keep", context: { isOff: true } },
-  {
-    row: "delete hooks",
-    filter: "package-hold",
-    verdict: "keep",
-    isConfirmable: true,
-    live: { package: "p", ref: live({}).ref },
-    context: { policies: { of: () => ({ hold: { reason: "hooks" } }) } },
-  },
   {
     row: "it asks for a confirmation",
     filter: "prune-confirm",

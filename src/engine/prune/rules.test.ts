@@ -1,11 +1,19 @@
-import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { LiveRecord } from "../live/record.ts";
-import { desired, desiredSet, judgeIn, live, type PruneContext, pruneContext } from "../samples.case.ts";
+import {
+  desired,
+  desiredSet,
+  judgeIn,
+  live,
+  type PruneContext,
+  pruneContext,
+  saying,
+  verdictsAfter,
+} from "../samples.case.ts";
 import { removedOf } from "./facts.ts";
 import type { Finding } from "./finding.ts";
-import { Inventory } from "./inventory.ts";
-import { evidenceWith, leftBeside, other, type Row, rows } from "./rules.case.ts";
+import { QUESTIONS } from "./rule-names.ts";
+import { leftBeside, other, type Row, rows } from "./rules.case.ts";
 import { RULES } from "./rules.ts";
 
 /** The deciding rule and the outcome for one object; undefined if it is deleted. */
@@ -16,7 +24,8 @@ function judgePrune(record: LiveRecord, context: PruneContext) {
     return { filter: removal.filter, verdict: { kind: "wait", untilMs: removal.untilMs } };
   if (removal?.kind === "step" && removal.step.kind === "delete") return undefined;
   const first = RULES.find((rule) => "find" in rule && rule.find(removedOf(record, context), context) !== undefined);
-  return { filter: first?.name, verdict: { kind: removal?.kind === "step" ? "release" : "ignore" } };
+  const given = context.verdictOf(record).findings.find(({ rule }) => rule === "unmanaged");
+  return { filter: given?.rule ?? first?.name, verdict: { kind: removal?.kind === "step" ? "release" : "ignore" } };
 }
 
 describe("judgePrune", () => {
@@ -35,33 +44,18 @@ describe("judgePrune", () => {
     expect(judged?.verdict.kind).toBe("ignore");
   });
 
-  it("has each rule that keeps or orphans an add-on's object in the reference", () => {
-    const page = readFileSync(new URL("../../../docs/reference/prune.md", import.meta.url), "utf8");
-    // Skip these two rules: for a directory, the rule `doubtful-source` reports their cases.
-    const withoutSource = ["behind-a-problem", "source-was-empty"];
-    const rules = rows.filter(({ verdict, filter }) => verdict !== "ignore" && !withoutSource.includes(filter));
-
-    expect(rules.map(({ filter }) => filter).filter((name) => !page.includes(`\`${name}\``))).toEqual([]);
-  });
-
-  it("lets a confirmed deletion wait for the delete hooks of its package", () => {
-    const policies = { of: () => ({ hold: { reason: "it has hooks", waitsFor: "the hooks" } }) };
-    const context = pruneContext({ policies, confirmed: new Set(["uid-a"]) });
-
-    expect(judgePrune(live({}, { package: "p" }), context)?.verdict).toMatchObject({ kind: "wait" });
-  });
-
   it("lets no rule end a finding of the controller, and no confirmation a firm one", () => {
-    const names = RULES.flatMap((rule) => ("find" in rule ? rule.name : []));
+    const names = Object.values(QUESTIONS)
+      .flat()
+      .filter((name) => name !== "not-confirmed");
     const deleted = [{ live: {}, context: {} }, ...rows].flatMap(({ live: fields, context }) =>
       names.flatMap((rule) =>
         [false, true].flatMap((isFirm) => {
           const record = live({}, fields);
-          const findingsOf = (): readonly Finding[] => [{ rule, effect: "wait", isStuck: true, isFirm, message: "m" }];
+          const verdictOf = saying({ findings: [{ rule, effect: "wait", isStuck: true, isFirm, message: "m" }] });
           const given = pruneContext(context);
-          const policies = { of: () => ({}), ...given.policies, findingsOf };
           const confirmed = new Set(isFirm ? [record.uid] : []);
-          return judgePrune(record, { ...given, policies, confirmed }) === undefined ? `${rule} ${isFirm}` : [];
+          return judgePrune(record, { ...given, verdictOf, confirmed }) === undefined ? `${rule} ${isFirm}` : [];
         }),
       ),
     );
@@ -70,13 +64,13 @@ describe("judgePrune", () => {
   });
 
   it("reports the findings of the controller in the order of the rules", () => {
-    const findingsOf = (): readonly Finding[] => [
+    const findings: readonly Finding[] = [
       { rule: "change-incomplete", effect: "wait", isStuck: true, message: "b failed" },
       { rule: "doubtful-source", effect: "wait", isStuck: true, message: "c is empty" },
       { rule: "doubtful-source", effect: "confirm", message: "it was empty" },
     ];
 
-    expect(judgePrune(live({}), pruneContext({ policies: { of: () => ({}), findingsOf } }))?.verdict).toMatchObject({
+    expect(judgePrune(live({}), pruneContext({ verdictOf: saying({ findings }) }))?.verdict).toMatchObject({
       reason: "c is empty; it was empty; b failed",
       isConfirmable: true,
     });
@@ -89,7 +83,11 @@ describe("judgePrune", () => {
   it("has these rows in the order of the table", () => {
     const inTable = [...new Set(rows.map(({ filter }) => filter))];
 
-    expect([...new Set(RULES.map(({ name }) => name))].filter((name) => inTable.includes(name))).toEqual(inTable);
+    expect(
+      Object.values(QUESTIONS)
+        .flat()
+        .filter((name) => inTable.includes(name)),
+    ).toEqual(inTable);
   });
 
   it.each(
@@ -138,12 +136,6 @@ describe("judgePrune", () => {
     expect(judgePrune(record, pruneContext())?.verdict).toEqual({ kind: "ignore" });
   });
 
-  it("waits while the source keeps changing", () => {
-    const source = evidenceWith({ settlesAt: () => 3_600_500 });
-
-    expect(judgePrune(live({}), pruneContext({ source }))?.verdict).toEqual({ kind: "wait", untilMs: 3_600_500 });
-  });
-
   describe("an object of another addon manager", () => {
     const leftOver = live({}, { isProven: false, hasLastApplied: true });
 
@@ -155,7 +147,7 @@ describe("judgePrune", () => {
     });
 
     it("still waits for an unreadable file after --legacy-prune=auto", () => {
-      const context = pruneContext({ legacyPrune: "auto", inventory: leftBeside(["b.yaml@x"]) });
+      const context = pruneContext({ legacyPrune: "auto", verdictOf: leftBeside(["b.yaml@x"]) });
 
       expect(judgePrune(leftOver, context)?.filter).toBe("behind-a-problem");
     });
@@ -168,11 +160,11 @@ describe("judgePrune", () => {
   });
 
   it.each([
-    { name: "an unreadable file", inventory: leftBeside(["b.yaml@x"]) },
-    { name: "an empty directory", inventory: leftBeside([], true) },
-  ])("lets a confirmation of exactly that uid override $name", ({ inventory }) => {
-    expect(judgePrune(live({}), pruneContext({ inventory, confirmed: new Set(["uid-a"]) }))).toBeUndefined();
-    expect(judgePrune(live({}), pruneContext({ inventory, confirmed: new Set(["uid-b"]) }))?.verdict.kind).toBe("keep");
+    { name: "an unreadable file", verdictOf: leftBeside(["b.yaml@x"]) },
+    { name: "an empty directory", verdictOf: leftBeside([], true) },
+  ])("lets a confirmation of exactly that uid override $name", ({ verdictOf }) => {
+    expect(judgePrune(live({}), pruneContext({ verdictOf, confirmed: new Set(["uid-a"]) }))).toBeUndefined();
+    expect(judgePrune(live({}), pruneContext({ verdictOf, confirmed: new Set(["uid-b"]) }))?.verdict.kind).toBe("keep");
   });
 
   it("confirms no row that is not confirmable", () => {
@@ -183,32 +175,47 @@ describe("judgePrune", () => {
   });
 
   it("names the file that holds an object, without its digest", () => {
-    const judged = judgePrune(live({}), pruneContext({ inventory: leftBeside(["team@corp/b.yaml@0a1b"]) }));
+    const judged = judgePrune(live({}), pruneContext({ verdictOf: leftBeside(["team@corp/b.yaml@0a1b"]) }));
 
     expect(judged?.verdict).toMatchObject({
       reason: expect.stringMatching(/^team@corp\/b\.yaml has an error/),
     });
   });
 
-  describe("the settle time", () => {
-    it("counts from the file's last change", () => {
-      const reduced = new Map([["a.yaml", 5_000]]);
-      const context = (now: number): PruneContext =>
-        pruneContext({ desired: desiredSet([other], { reduced }), inventory: leftBeside([]), now });
+  it.each([
+    { from: "the file's last change", changedAt: 5_000, leftAt: 0, untilMs: 7_000 },
+    { from: "no earlier than the object was missing", changedAt: 1_000, leftAt: 9_000, untilMs: 11_000 },
+  ])("counts the settle time from $from", ({ changedAt, leftAt, untilMs }) => {
+    const before = desiredSet([desired({ name: "a" }), other]);
+    const after = desiredSet([other], { reduced: new Map([["a.yaml", changedAt]]) });
+    const at = (now: number) =>
+      judgePrune(
+        live({}),
+        pruneContext({
+          verdictOf: verdictsAfter(
+            [
+              [before, 0],
+              [after, leftAt],
+            ],
+            now,
+          ),
+          now,
+        }),
+      );
 
-      expect(judgePrune(live({}), context(6_999))?.verdict).toEqual({ kind: "wait", untilMs: 7_000 });
-      expect(judgePrune(live({}), context(7_000))).toBeUndefined();
-    });
+    expect(at(untilMs - 1)?.verdict).toEqual({ kind: "wait", untilMs });
+    expect(at(untilMs)).toBeUndefined();
+  });
 
-    it("does not count from before the object was missing", () => {
-      const tracker = new Inventory();
-      tracker.advance(desiredSet([desired({ name: "a" }), other]), 0);
-      tracker.advance(desiredSet([other]), 9_000);
-      const reduced = new Map([["a.yaml", 1_000]]);
-      const context = pruneContext({ desired: desiredSet([other], { reduced }), inventory: tracker, now: 9_500 });
+  it("keeps a generated Secret with an owner of claims in its add-on, and no other Secret", () => {
+    const owner = live({ group: "db.example", kind: "Cluster", name: "db" }, { isPruneDisabled: true });
+    const secrets = ["generated", "plain"].map((name) => live({ kind: "Secret", name }));
+    const verdictOf: PruneContext["verdictOf"] = (object) =>
+      saying({ addon: "db", isGenerated: object.key.endsWith("generated") })(object);
 
-      expect(judgePrune(live({}), context)?.verdict).toEqual({ kind: "wait", untilMs: 11_000 });
-    });
+    const removals = judgeIn([owner, ...secrets], pruneContext({ verdictOf }));
+
+    expect(secrets.map(({ key }) => removals.get(key)?.kind)).toEqual(["kept", "step"]);
   });
 });
 
@@ -219,27 +226,3 @@ function canBoth(upper: Row, lower: Row): boolean {
   const shared = Object.keys(upper.context ?? {}).some((key) => key in (lower.context ?? {}));
   return !overwritten && !shared;
 }
-
-describe("judgePrune, while a revision is pinned", () => {
-  it.each([
-    { name: "the document is still there", set: { mentioned: new Set(["ConfigMap/default/a"]) }, inventory: undefined },
-    { name: "a file cannot be read", set: {}, inventory: leftBeside(["b.yaml@x"]) },
-    { name: "the directory was empty", set: {}, inventory: leftBeside([], true) },
-    { name: "it has just left", set: { reduced: new Map([["a.yaml", 3_599_999]]) }, inventory: leftBeside([]) },
-  ])("lets no state of the directory keep an object: $name", ({ set, inventory }) => {
-    const judge = (isHeld: boolean) => {
-      const wanted = desiredSet([other], { ...set, isHeld });
-      return judgePrune(live({}), pruneContext({ desired: wanted, ...(inventory === undefined ? {} : { inventory }) }));
-    };
-
-    expect(judge(false)).toBeDefined();
-    expect(judge(true)).toBeUndefined();
-  });
-
-  it("still applies every other rule", () => {
-    const context = pruneContext({ desired: desiredSet([other], { isHeld: true }) });
-
-    expect(judgePrune(live({}, { isPruneDisabled: true }), context)?.filter).toBe("prune-disabled");
-    expect(judgePrune(live({}, { isProven: false, hasLastApplied: true }), context)?.filter).toBe("unproven");
-  });
-});

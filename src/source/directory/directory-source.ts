@@ -47,8 +47,6 @@ export interface DirectorySourceOptions {
   readonly readWithinMs?: number;
   /** Receives the heartbeat of the watch loop. */
   readonly heartbeat?: Heartbeat | undefined;
-  /** @deprecated Use {@link heartbeat}. */
-  readonly heart?: Heartbeat | undefined;
   /** Settings for decrypting SOPS files. If absent, encrypted files are reported as unreadable. */
   readonly sops?: SopsOptions | undefined;
   /** Default: the real file system. */
@@ -120,7 +118,7 @@ export class DirectorySource implements Source {
     this.#boundary = options.boundary;
     this.#clock = clock;
     this.#fileSystem = fileSystem;
-    this.#heartbeat = options.heartbeat ?? options.heart;
+    this.#heartbeat = options.heartbeat;
     this.#sops = options.sops;
     this.#options = { pollMs, fastPollMs, loadPatienceMs, role: options.role ?? "addons" };
     this.#newLedger = () => new FileLedger(settleMs, options.shrinkSettleMs, options.environmentShrinkMs);
@@ -157,11 +155,6 @@ export class DirectorySource implements Source {
     const isRequested = this.#mustReread || this.#selected !== this.#wanted;
     const isPending = this.#ledger.nextDueAt(this.#clock.monotonic()) !== undefined;
     return this.#snapshot === undefined || isRequested || isPending || hasProblems(this.#snapshot);
-  }
-
-  /** @deprecated Use {@link scanNow}. */
-  look(signal: AbortSignal): Promise<ManifestSnapshot> {
-    return this.scanNow(signal);
   }
 
   async watch(listener: SourceListener, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import {
   type EngineState,
   type ManagerConflict,
   type PrunePolicy,
-  type RemovalSource,
+  type RemovalVerdicts,
 } from "../../../src/engine/index.ts";
 import type { KubeClient } from "../../../src/kube/index.ts";
 import { loadText, type ManifestSnapshot } from "../../../src/manifest/index.ts";
@@ -24,7 +24,7 @@ export interface TestEngineOptions {
   readonly set: string;
   readonly prune?: Partial<PrunePolicy>;
   readonly state?: EngineState;
-  readonly source?: RemovalSource;
+  readonly verdicts?: RemovalVerdicts;
   readonly maxRetryMs?: number;
   readonly user?: string;
   readonly kubeconfig?: string;
@@ -51,7 +51,7 @@ export class TestEngine {
       { client, clock: systemClock, identity: addonIdentity(names) },
       {
         prune: { ...PRUNE, ...options.prune },
-        ...(options.source === undefined ? {} : { source: options.source }),
+        ...(options.verdicts === undefined ? {} : { verdicts: options.verdicts }),
         ...(options.maxRetryMs === undefined ? {} : { maxRetryMs: options.maxRetryMs }),
         listener: {
           onChange: (change) => this.changes.push(change),

@@ -28,7 +28,9 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     stage.expect(!stage.contentOf(cm) && stage.contentOf(spare), stage.snapshot([cm, spare]));
   },
 
-  "a new leader waits with what was missing at its start, but not with a rollback": (stage) => {
+  "a new leader waits with what was missing at its start, but not with a rollback, unless a request is invalid": (
+    stage,
+  ) => {
     const { cm, spare, deploy } = stage.keys;
     const { cluster } = stage;
     const first = stage.add({ [stage.extra]: plain({ [cm]: "1" }), [stage.other]: plain({ [spare]: "1" }) });
@@ -38,6 +40,10 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     stage.confirm();
     stage.expect(stage.contentOf(cm) && !stage.contentOf(deploy), stage.snapshot([cm, deploy]));
     cluster.distrustsUpTo = undefined;
+    cluster.control.invalid.add(stage.extra);
+    stage.confirm();
+    stage.expect(stage.contentOf(cm), "it was deleted although its add-on may be pinned");
+    cluster.control.invalid.clear();
     stage.settle();
     stage.expect(!stage.contentOf(cm), "it stays after the wait");
     cluster.control.pins.clear();

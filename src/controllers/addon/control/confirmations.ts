@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Engine, Inventory } from "../../../engine/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import type { ChangeLog, Logger } from "../../../log/index.ts";
 import { type Authored, type Control, confirmedDigest } from "../config-maps/control.ts";
 import { confirmedBy, digestsIn, reasonsShownBy } from "../status/held.ts";
@@ -12,7 +12,7 @@ export interface ConfirmationsPorts {
   readonly removeOverrides?: () => void;
   /** The stored value of `Confirmations.spent`. */
   readonly spent?: number | undefined;
-  readonly inventory: Pick<Inventory, "returns">;
+  readonly inventory: { readonly returns: number };
   readonly clock: Clock;
   readonly log: Logger;
   readonly changeLog: ChangeLog;
@@ -28,7 +28,7 @@ export class Confirmations {
   #accepted: Control["confirmation"];
   readonly #since: number;
   /**
-   * The value of `Inventory.returns` when the current confirmation was first read. That counter grows when a removed object
+   * The value of `Reports.returns` when the current confirmation was first read. That counter grows when a removed object
    * is added back. If it grows after this point, the confirmation must not be used again.
    */
   #returns = 0;

@@ -4,7 +4,7 @@ import type { ClusterView, Member, State } from "../decide/index.ts";
 
 /** The dependencies of {@link clusterView}. */
 export interface ClusterPorts
-  extends Pick<ClusterView, "hasOtherValues" | "isReady" | "isHeld" | "healthOf" | "failureOf"> {
+  extends Pick<ClusterView, "hasOtherValues" | "isReady" | "outcomeOf" | "healthOf" | "failureOf"> {
   readonly engine: Pick<Engine, "health" | "isBusy" | "objects">;
   readonly rowOf: (key: string) => ObjectRow | undefined;
   /** For a plan: why the dry runs of objects were refused, by key. */
@@ -40,8 +40,7 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
       taken ??= takenAddresses(ports);
       return [...taken].flatMap(([other, address]) => (addresses.includes(address) ? other : []));
     },
-    // The prune rules have not seen an object that the engine still reconciles.
-    isHeld: (key) => rowOf(key)?.desired !== undefined || ports.isHeld(key),
+    outcomeOf: ports.outcomeOf,
     stampOn: (key) => rowOf(key)?.live?.unsaved,
     labelledAs: (name) => [...engine.objects].flatMap(({ key, live }) => (live?.package === name ? key : [])),
     healthOf: ports.healthOf,

@@ -51,7 +51,7 @@ export interface Contributors {
     isWrittenOrStuck(key: string): boolean;
   };
   readonly health: Required<Pick<ClusterPorts, "healthOf" | "failureOf" | "isReady">>;
-  readonly removals: Pick<Requests, "confirmed"> & { readonly isEmptyMeant: boolean; isHeld(key: string): boolean };
+  readonly removals: Pick<Requests, "confirmed"> & Pick<ClusterView, "outcomeOf"> & { readonly isEmptyMeant: boolean };
 }
 
 /** The dependencies of a {@link CurrentView}. */
@@ -404,7 +404,7 @@ export class CurrentView implements SetView {
         isSuperseded: (key) => this.rowOf(key)?.key !== key && state.inventory.has(this.rowOf(key)?.key ?? ""),
         hasOtherValues: (key, member) => packages.hasOtherValues(key, member),
         isReady: (key) => health.isReady(key),
-        isHeld: (key) => removals.isHeld(key),
+        outcomeOf: (key) => removals.outcomeOf(key),
         healthOf: (name, revision) => health.healthOf(name, revision),
         failureOf: (name) => health.failureOf(name),
       }),

@@ -1,4 +1,4 @@
-import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow, RemovalPolicies } from "../../../engine/index.ts";
+import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow } from "../../../engine/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
 import { isEmptied, mustAccept, type State } from "../decide/index.ts";
@@ -10,7 +10,6 @@ import type { SetView } from "./view.ts";
 export interface FeedPorts {
   readonly view: SetView;
   readonly engine: () => Pick<Engine, "declare" | "desired" | "object">;
-  readonly policies: () => RemovalPolicies;
   /** The source is a single file. */
   readonly isPartial: boolean;
 }
@@ -37,7 +36,7 @@ export class EngineFeed {
 
   /** Declares the view's objects, unless the engine has them. Resolves to whether it did. */
   async declare(facts: DesiredFacts, cause: string | undefined): Promise<boolean> {
-    const { view, engine, policies, isPartial } = this.#ports;
+    const { view, engine, isPartial } = this.#ports;
     const { situation, offered, state } = view;
     const unsaved = [...facts.unsaved].map(([key, member]) => `${key} ${member?.digest}`);
     const sources = [
@@ -72,7 +71,6 @@ export class EngineFeed {
         cause,
         isCaused: (key) => view.control.setPin !== undefined || isInNewestRevision(state, this.keyOf(key)),
         releases,
-        policies: policies(),
       };
       await engine().declare(input);
     }

@@ -27,6 +27,8 @@ export interface LifeCyclePorts {
   readonly term: () => Term | undefined;
   /** Reads the state again. */
   readonly reload: (signal: AbortSignal) => Promise<void>;
+  /** Adds what users have been shown about removed objects. */
+  readonly withReports: (situation: Situation) => State;
   /** Adds the notes of revisions. */
   readonly withNotes: (before: State, after: State) => State;
   /** Called when the state has changed, before the engine gets it. */
@@ -141,14 +143,14 @@ export class LifeCycle {
 
   /** Makes one update. Resolves to whether another one may be due. */
   async #update(signal: AbortSignal): Promise<boolean> {
-    const { view, keeper, reload, withNotes, onStored } = this.#ports;
+    const { view, keeper, reload, withReports, withNotes, onStored } = this.#ports;
     const edits = view.takeEdits();
     try {
       await this.#claim(signal);
       const situation = await this.#load(signal);
       if (!keeper.isLoaded) throw new KeelsonError("Unreadable", keeper.readError ?? "");
       const before = situation.state;
-      const next = withNotes(before, decided(situation, edits, view.scope));
+      const next = withNotes(before, withReports({ ...situation, state: decided(situation, edits, view.scope) }));
       // Only a write that succeeds ends the waits after one that has failed, so make one even if nothing else is due.
       const isRetry = keeper.writeError !== undefined && !keeper.isPreview;
       const isChanged = next !== before || isRetry || (keeper.isImported && !keeper.isPreview);

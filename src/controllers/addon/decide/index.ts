@@ -28,7 +28,17 @@ export { manifestsOf } from "./manifests.ts";
 export { verdictsOn } from "./prune.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
 export { isRefused, rollbackTarget } from "./rollback.ts";
-export type { ClusterView, Files, HookJob, Leader, Named, NodeEntry, Requests, Situation } from "./situation.ts";
+export type {
+  ClusterView,
+  Files,
+  HookJob,
+  Leader,
+  Named,
+  NodeEntry,
+  Outcome,
+  Requests,
+  Situation,
+} from "./situation.ts";
 export { isFrozen, isObjectPaused, named, pinOf } from "./situation.ts";
 export {
   type Addon,
@@ -61,7 +71,7 @@ export { Survey } from "./survey.ts";
 export { type Task, tasksOf } from "./tasks.ts";
 export { awaitedDeleteHooks } from "./uninstall.ts";
 export { goneBack, unsavedMembers } from "./unsaved.ts";
-export { type Effect, isConfirmable, type Verdict } from "./verdict.ts";
+export { because, type Effect, isConfirmable, type Verdict } from "./verdict.ts";
 export {
   isActive,
   isApplied,

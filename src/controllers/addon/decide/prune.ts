@@ -1,11 +1,15 @@
 // The life cycle's only verdict on a deletion. The engine's rules about the cluster can add holds to it, and end none.
 import { removalVerdicts } from "./removal.ts";
-import type { ObjectKey } from "./state.ts";
+import type { AddonName, ObjectKey } from "./state.ts";
 import type { Survey } from "./survey.ts";
 import { uninstallVerdicts } from "./uninstall.ts";
 import type { Verdict } from "./verdict.ts";
 
-/** Every reason not to delete a live object that the engine does not reconcile, whether or not a user has confirmed. */
-export function verdictsOn(survey: Survey, key: ObjectKey): readonly Verdict[] {
-  return [...removalVerdicts(survey, key), ...uninstallVerdicts(survey.situation, key)];
+/**
+ * Every reason not to delete a live object that the engine does not reconcile, whether or not a user has confirmed.
+ *
+ * @param label the package in the object's label, which counts if the object is in no inventory
+ */
+export function verdictsOn(survey: Survey, key: ObjectKey, label?: AddonName): readonly Verdict[] {
+  return [...removalVerdicts(survey, key, label), ...uninstallVerdicts(survey.situation, key, label)];
 }

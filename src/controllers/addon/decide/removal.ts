@@ -1,8 +1,17 @@
 // The prune rules that depend on the life cycle, apart from an uninstall. See `prune.ts`.
 import { isAheadOfState, isEmptied, mustAccept } from "./lag.ts";
 import { fallbackOf } from "./rollback.ts";
-import { isFrozen, isObjectPaused, type Named, named, pinOf, type Situation } from "./situation.ts";
-import { type AddonName, activeOf, entryAt, type Item, isInstalled, type ObjectKey } from "./state.ts";
+import { type Named, named, pinOf, type Situation } from "./situation.ts";
+import {
+  type AddonName,
+  activeOf,
+  entryAt,
+  type Item,
+  isInstalled,
+  type ObjectKey,
+  renderOf,
+  UNMANAGED,
+} from "./state.ts";
 import type { Survey } from "./survey.ts";
 import { because, type Cause, isConfirmable, type Verdict } from "./verdict.ts";
 import { isActive, isApplied, isChanging, isRejected, wantedOf } from "./wanted.ts";
@@ -12,6 +21,8 @@ interface Candidate {
   readonly key: ObjectKey;
   readonly item: Item | undefined;
   readonly owner: Named | undefined;
+  /** The owner, or else the package in the object's label. */
+  readonly labelled: Named | undefined;
   /** The rollback of its owner deletes it, although that owner's files may declare it. */
   readonly isUndone: boolean;
   /** Whether an add-on's files have a say. */
@@ -22,9 +33,9 @@ type Rule = (situation: Situation, candidate: Candidate, survey: Survey) => Verd
 
 const OF_STATE: readonly Rule[] = [ifUnwritable, ifUnavailable, ifUnaccepted, ifOvertaken, ifJustLeft, ifLeaderIsNew];
 /** For an object that its owner's active version still has. */
-const OF_MEMBER: readonly Rule[] = [ifPaused, ifActive, ifTaken, ifHidden, ...OF_STATE];
+const OF_MEMBER: readonly Rule[] = [ifRequestInvalid, ifActive, ifTaken, ifHidden, ...OF_STATE, ifOmittedForApis];
 const OF_REMOVED: readonly Rule[] = [
-  ifPaused,
+  ifRequestInvalid,
   ifDeclared,
   ifOrphaned,
   ifUninstallPinned,
@@ -41,8 +52,8 @@ const OF_REMOVED: readonly Rule[] = [
 ];
 
 /** Every one of these rules that keeps an object, whether or not a user has confirmed its deletion. */
-export function removalVerdicts(survey: Survey, key: ObjectKey): readonly Verdict[] {
-  const candidate = candidateOf(survey.situation, key);
+export function removalVerdicts(survey: Survey, key: ObjectKey, label?: AddonName): readonly Verdict[] {
+  const candidate = candidateOf(survey.situation, key, label);
   const rules = candidate.item !== undefined && candidate.item.removal === undefined ? OF_MEMBER : OF_REMOVED;
   return rules.flatMap((rule) => rule(survey.situation, candidate, survey) ?? []);
 }
@@ -63,14 +74,15 @@ function isConfirmed(situation: Situation, key: ObjectKey): boolean {
   return situation.requests.confirmed.has(confirmationOf(situation, key));
 }
 
-function candidateOf(situation: Situation, key: ObjectKey): Candidate {
+function candidateOf(situation: Situation, key: ObjectKey, label: AddonName | undefined): Candidate {
   const item = situation.state.inventory.get(key);
   const owner = named(situation.state, item?.addon);
+  const known = { key, item, owner, labelled: owner ?? named(situation.state, label) };
   if (item?.removal === undefined || owner === undefined || !isUndone(situation, owner, item))
-    return { key, item, owner, isUndone: false, hasSay: () => true };
+    return { ...known, isUndone: false, hasSay: () => true };
   const isRolledBackToo = (name: AddonName): boolean =>
     followsSetPin(situation, owner.name) ? pinOf(situation, name) !== undefined : name === owner.name;
-  return { key, item, owner, isUndone: true, hasSay: ({ name }) => !isRolledBackToo(name) };
+  return { ...known, isUndone: true, hasSay: ({ name }) => !isRolledBackToo(name) };
 }
 
 /** A rollback deletes what was created after its target. Only a rollback of the set also deletes what has moved in. */
@@ -129,10 +141,9 @@ function ifLeaderIsNew({ leader }: Situation, { item, isUndone }: Candidate): Ve
   return wasMissing && !isUndone ? because("new-leader") : undefined;
 }
 
-function ifPaused(situation: Situation, { key, item, owner }: Candidate): Verdict | undefined {
-  const isPaused =
-    isObjectPaused(situation, key, item?.member) || (owner !== undefined && isFrozen(situation, owner.name));
-  return isPaused ? because("paused", owner?.name) : undefined;
+/** The entry may be meant as a pin. A pause is no rule of the core: the engine makes no write of any kind during one. */
+function ifRequestInvalid({ requests }: Situation, { labelled }: Candidate): Verdict | undefined {
+  return labelled && requests.invalid.has(labelled.name) ? because("invalid-request", labelled.name) : undefined;
 }
 
 /** A user can confirm the deletion of an object that an error of its own add-on hides, or an empty source. */
@@ -150,8 +161,11 @@ function ifTaken(_: Situation, { key, item }: Candidate, survey: Survey): Verdic
   return taker ? because("declared", taker.name) : undefined;
 }
 
-function ifOrphaned(_: Situation, { item }: Candidate): Verdict | undefined {
-  return item?.removal?.cause === "unmanaged" ? because("unmanaged", item.addon) : undefined;
+function ifOrphaned(_: Situation, { item, labelled }: Candidate): Verdict | undefined {
+  const isUnmanaged = labelled !== undefined && activeOf(labelled.addon).id === UNMANAGED.id;
+  return isUnmanaged || item?.removal?.cause === "unmanaged"
+    ? because("unmanaged", item?.addon ?? labelled?.name)
+    : undefined;
 }
 
 function ifDeclared(_: Situation, { key, hasSay }: Candidate, survey: Survey): Verdict | undefined {
@@ -220,8 +234,12 @@ function ifProtected({ cluster }: Situation, { key, item }: Candidate): Verdict 
   return wasProtected && cluster.isProven(key) && !cluster.isProtected(key) ? because("protected") : undefined;
 }
 
-function ifOmittedForApis(_: Situation, { item }: Candidate): Verdict | undefined {
-  return item?.removal?.cause === "apis" ? because("omitted-for-apis", item.addon) : undefined;
+/** A chart may omit an object only because it could not see an API. */
+function ifOmittedForApis(_: Situation, { item, labelled }: Candidate): Verdict | undefined {
+  const { details } = (labelled && renderOf(labelled.addon, activeOf(labelled.addon).render)) ?? {};
+  if (details?.holdsRemovals === true) return because("omitted-for-apis", labelled?.name);
+  if (details?.capabilities?.unavailable.length) return because("api-unavailable", labelled?.name);
+  return item?.removal?.cause === "apis" ? because("removed-for-apis", item.addon) : undefined;
 }
 
 function ifRollbackData(_: Situation, { item, isUndone }: Candidate): Verdict | undefined {

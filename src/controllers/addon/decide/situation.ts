@@ -73,8 +73,8 @@ export interface ClusterView {
   isProtected(key: ObjectKey): boolean;
   /** The objects that the API server rejects because this one has their address, such as a Service's cluster IP. */
   blockedBy(key: ObjectKey): readonly ObjectKey[];
-  /** Whether one of the prune rules about the cluster keeps a removed object. */
-  isHeld(key: ObjectKey): boolean;
+  /** What the prune rules about the cluster last found for an object of a removed package. */
+  outcomeOf(key: ObjectKey): Outcome;
   /** The stamp of an object that was last written while the state could not be: see `unsavedMembers`. */
   stampOn(key: ObjectKey): string | undefined;
   /** The objects that have a package's label. */
@@ -92,6 +92,9 @@ export interface ClusterView {
   /** The digest of the served APIs. */
   readonly apis: Digest;
 }
+
+/** `due`: only the core's own waits delay the deletion. `stays`: a rule keeps the object. `pending`: neither is known. */
+export type Outcome = "due" | "stays" | "pending";
 
 /** A hook that exists in the cluster. `retry`: it has failed, and its back-off has ended. */
 export interface HookJob extends Hook {

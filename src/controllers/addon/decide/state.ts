@@ -1,4 +1,5 @@
 // The stored state of a set. It records what Keelson has decided, so that nothing has to be derived from the cluster later.
+import type { Reported } from "../../../engine/index.ts";
 import type { HookRef, RenderDetails, RevisionNote } from "../../../history/index.ts";
 import type { Digest, Uid } from "../../../object/index.ts";
 
@@ -201,7 +202,7 @@ export interface Render {
   readonly apis?: Digest | undefined;
   /** It was rendered because the APIs changed. No user has asked to remove the objects that it omits. */
   readonly isForApis?: boolean | undefined;
-  /** All of its hooks. No decision reads them, or `details`. */
+  /** All of its hooks. No decision reads them. */
   readonly hookManifests?: readonly Member[] | undefined;
   readonly details?: RenderDetails | undefined;
 }
@@ -255,6 +256,8 @@ export interface Item {
   /** The last files that mentioned it protect it. That protection may not have reached the cluster. */
   readonly isProtected?: boolean | undefined;
   readonly removal?: Removal | undefined;
+  /** What users have been shown since Keelson last reconciled the object. */
+  readonly reported?: Reported | undefined;
 }
 
 /** The owner's active version has dropped the object. */

@@ -1,9 +1,12 @@
 // Removes a package: confirmation, pre-delete hooks, deletions, post-delete hooks.
+
 import type { Draft } from "./draft.ts";
 import { nextHook, skipHooks } from "./hooks.ts";
+import { isEmptied } from "./lag.ts";
 import { firstOpen, removalVerdicts } from "./removal.ts";
 import { exists, isFrozen, type Named, named, pinOf, type Situation } from "./situation.ts";
 import {
+  type Addon,
   type AddonName,
   activeOf,
   type Hook,
@@ -52,12 +55,11 @@ function isLeaving(situation: Situation, { name, addon }: Named): boolean {
 }
 
 function runsDeleteHooks(situation: Situation, removal: Removal): boolean {
-  const { addon, render } = removal;
-  return (
-    render.hooks["pre-delete"] + render.hooks["post-delete"] > 0 &&
-    !addon.settings.skipsHooks &&
-    !hasSuccessor(situation, removal)
-  );
+  return hasDeleteHooks(removal.addon, removal.render) && !hasSuccessor(situation, removal);
+}
+
+function hasDeleteHooks({ settings }: Addon, { hooks }: Render): boolean {
+  return hooks["pre-delete"] + hooks["post-delete"] > 0 && !settings.skipsHooks;
 }
 
 /** If other add-ons run or mention all of its workloads, as after a rename, delete hooks could destroy their data. */
@@ -68,25 +70,32 @@ function hasSuccessor({ state }: Situation, { name, workloads }: Removal): boole
   return workloads.length > 0 && workloads.every(isTaken);
 }
 
-/** The render whose delete hooks have to run before any object of a removed package is deleted. */
+/** The render whose delete hooks have to run before any object of a package is deleted. */
 export function awaitedDeleteHooks(situation: Situation, name: AddonName): Render | undefined {
-  const removal = removalOf(situation, named(situation.state, name));
-  const isAwaited = removal !== undefined && removal.addon.isUninstalled !== true;
-  return isAwaited && runsDeleteHooks(situation, removal) ? removal.render : undefined;
+  const subject = named(situation.state, name);
+  const removal = removalOf(situation, subject);
+  if (removal !== undefined)
+    return removal.addon.isUninstalled !== true && runsDeleteHooks(situation, removal) ? removal.render : undefined;
+  // An empty source is accepted once a user confirms a deletion, so that user must see what follows.
+  if (subject === undefined || !isEmptied(situation) || pinOf(situation, name) !== undefined) return undefined;
+  const render = renderOf(subject.addon, activeOf(subject.addon).render);
+  return render !== undefined && hasDeleteHooks(subject.addon, render) ? render : undefined;
 }
 
 /** Why an object waits for the uninstall of its package to begin, whether or not a user has confirmed. */
-export function uninstallVerdicts(situation: Situation, key: ObjectKey): readonly Verdict[] {
-  const removal = removalOf(situation, named(situation.state, situation.state.inventory.get(key)?.addon));
-  if (removal === undefined || removal.addon.isUninstalled === true || !beginsUninstall(situation, removal, key))
-    return [];
-  const delay = because("uninstalling", removal.name);
-  return runsDeleteHooks(situation, removal) ? [because("delete-hooks", removal.name), delay] : [delay];
+export function uninstallVerdicts(situation: Situation, key: ObjectKey, label?: AddonName): readonly Verdict[] {
+  const name = situation.state.inventory.get(key)?.addon;
+  const labelled = name ?? label;
+  if (labelled !== undefined && awaitedDeleteHooks(situation, labelled) !== undefined)
+    return [because("delete-hooks", labelled), because("uninstalling", labelled)];
+  const removal = removalOf(situation, named(situation.state, name));
+  const isAwaited = removal !== undefined && removal.addon.isUninstalled !== true && beginsUninstall(removal, key);
+  return isAwaited ? [because("uninstalling", removal.name)] : [];
 }
 
 /** A package without delete hooks continues if it returns, until one of its workloads is deleted. */
-function beginsUninstall(situation: Situation, removal: Removal, key: ObjectKey): boolean {
-  return removal.workloads.length === 0 || removal.workloads.includes(key) || runsDeleteHooks(situation, removal);
+function beginsUninstall({ workloads }: Removal, key: ObjectKey): boolean {
+  return workloads.length === 0 || workloads.includes(key);
 }
 
 /** Whether only the uninstall itself keeps one of the objects. */
@@ -96,7 +105,7 @@ function isDue(draft: Draft, { name }: Removal): boolean {
   const due = keys.filter(
     (key) =>
       firstOpen(situation, key, uninstallVerdicts(situation, key))?.cause === "uninstalling" &&
-      !situation.cluster.isHeld(key),
+      situation.cluster.outcomeOf(key) === "due",
   );
   if (due.length === 0) return false;
   const survey = new Survey(situation);
@@ -121,7 +130,7 @@ function isDeleting(draft: Draft, { name }: Removal): boolean {
   const { situation } = draft;
   const survey = new Survey(situation);
   return draft.itemsOf(name).some(([key, { member }]) => {
-    if (!exists(situation, key) || situation.cluster.isHeld(key)) return false;
+    if (!exists(situation, key) || situation.cluster.outcomeOf(key) === "stays") return false;
     const effect = firstOpen(situation, key, removalVerdicts(survey, key))?.effect;
     const isWaiting = effect === "wait" || effect === "block";
     return effect === undefined || effect === "delay" || (isWaiting && member?.role === "workload");

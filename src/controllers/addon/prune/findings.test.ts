@@ -1,12 +1,13 @@
 import { expect, it } from "vitest";
 import { ManualClock } from "../../../async/index.ts";
-import { type Engine, Inventory } from "../../../engine/index.ts";
+import type { Engine } from "../../../engine/index.ts";
 import { desiredSet, live } from "../../../engine/samples.case.ts";
 import type { SetView } from "../cycle/view.ts";
 import { type Addon, EMPTY_STATE, type Item, manifestsOf, type Reason, type State } from "../decide/index.ts";
 import { Findings } from "./findings.ts";
 
 const OLD = live({ name: "old" });
+const SECRET = live({ kind: "Secret", name: "password" });
 const MEMBER = { digest: "v1:1", file: "old.yaml", role: "other" } as const;
 const SETTINGS = { mode: "Reconcile", skipsHooks: false, rollsBack: false, after: [] } as const;
 const REMOVED: Item = {
@@ -35,16 +36,31 @@ interface Given extends Partial<State> {
   readonly other?: Addon;
   readonly reason?: Reason;
   readonly afterMs?: number;
+  readonly key?: string;
+  readonly invalid?: readonly string[];
 }
 
 /** The findings for `OLD`, which was removed in generation 5. */
-function findingsWith({ other, reason = { kind: "paused" }, afterMs = 0, ...fields }: Given) {
+function findingsWith({
+  other,
+  reason = { kind: "paused" },
+  afterMs = 0,
+  key = OLD.key,
+  invalid = [],
+  ...fields
+}: Given) {
   const addons = new Map([["old.yaml", { settings: SETTINGS, lastEdit: 5, renders: [], history: [] } as Addon]]);
   if (other !== undefined) addons.set("new.yaml", other);
-  const inventory = new Map([[OLD.key, REMOVED]]);
+  const inventory = new Map([[key, REMOVED]]);
   const state = { ...EMPTY_STATE, generation: 9, settled: 9, digest: "files", addons, inventory, ...fields };
   const none = new Set();
-  const requests = { pins: new Map(), pausedAddons: none, pausedFiles: none, pausedObjects: none, invalid: none };
+  const requests = {
+    pins: new Map(),
+    pausedAddons: none,
+    pausedFiles: none,
+    pausedObjects: none,
+    invalid: new Set(invalid),
+  };
   const cluster = { stampOn: () => undefined, isProven: () => true, isProtected: () => false, blockedBy: () => [] };
   const situation = { state, requests, cluster, leader: { nodes: new Map(), files: { digest: "files", addons } } };
   const view = {
@@ -57,20 +73,21 @@ function findingsWith({ other, reason = { kind: "paused" }, afterMs = 0, ...fiel
     choiceOf: () => ({ reason }),
   };
   const engine = { desired: desiredSet([]), object: () => ({ live: OLD }) };
-  const [clock, tracked] = [new ManualClock(), new Inventory()];
-  tracked.advance(engine.desired, clock.monotonic() - afterMs);
+  const clock = new ManualClock();
   const ports = {
     view: view as unknown as SetView,
     clock,
     engine: () => engine as unknown as Engine,
-    packages: () => ({ views: [], errorOf: () => undefined, passwordsOf: () => undefined }),
+    packages: () => ({ views: [], errorOf: () => undefined, passwordsOf: () => new Set([SECRET.key]) }),
     waitOf: () => undefined,
     settlesAt: () => 0,
     distrustsUntil: () => 0,
     scanNow: async () => {},
     isPlan: false,
+    saved: undefined,
+    onReported: () => {},
   };
-  return new Findings(ports, tracked).of(OLD.key);
+  return new Findings(ports).of({ key, label: "old.yaml", sinceMs: clock.monotonic() - afterMs, reported: {} });
 }
 
 it.each<[string, Given]>([
@@ -93,6 +110,8 @@ it.each<[string, Given, string, string]>([
     "doubtful-source",
     "another source",
   ],
+  ["its add-on has an invalid request", { invalid: ["old.yaml"] }, "switched-off", "invalid"],
+  ["the volumes of its package need it", { key: SECRET.key }, "package-data", "generated values"],
   ["the object is in no inventory", { inventory: new Map() }, "not-confirmed", "no inventory"],
 ])("names the cause if %s", (_, given, rule, text) => {
   expect(findingsWith(given)).toMatchObject([{ rule, message: expect.stringContaining(text) }]);

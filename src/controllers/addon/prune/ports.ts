@@ -1,5 +1,5 @@
 import type { Clock } from "../../../async/index.ts";
-import type { Engine, RemovalPolicy, RemovalWait } from "../../../engine/index.ts";
+import type { Engine, MissingState } from "../../../engine/index.ts";
 import type { SetView } from "../cycle/view.ts";
 import type { PackageView } from "../desired/package-view.ts";
 
@@ -11,10 +11,10 @@ export interface RemovalsPorts {
   readonly packages: () => {
     readonly views: readonly PackageView[];
     errorOf(name: string): string | undefined;
-    passwordsOf(name: string): RemovalPolicy["passwords"];
+    passwordsOf(name: string): Pick<ReadonlySet<string>, "has"> | undefined;
   };
   /** Why an add-on's upgrade is not healthy yet. */
-  readonly waitOf: (addon: string) => RemovalWait | undefined;
+  readonly waitOf: (addon: string) => { readonly reason: string; readonly isConfirmable: boolean } | undefined;
   /** Until when this node's files count as changing, in monotonic milliseconds. */
   readonly settlesAt: () => number;
   /** Until when a new leader deletes nothing that was missing at its start, in monotonic milliseconds. */
@@ -23,4 +23,8 @@ export interface RemovalsPorts {
   readonly scanNow: (signal: AbortSignal) => Promise<void>;
   /** A plan shows the result after all waits. */
   readonly isPlan: boolean;
+  /** The status's copy of the reports, at the start. */
+  readonly saved: MissingState | undefined;
+  /** Called when the state lacks a report. */
+  readonly onReported: () => void;
 }

@@ -1,79 +1,118 @@
-import {
-  HOOKS_FIRST,
-  Inventory,
-  isData,
-  isHeld,
-  type RemovalOrder,
-  type RemovalOrigin,
-  type RemovalPolicies,
-  type RemovalSource,
-  type RuleName,
+import type {
+  DesiredSet,
+  LiveRecord,
+  MissingState,
+  Remaining,
+  RemovalOrder,
+  RemovalVerdict,
+  RemovalVerdicts,
+  Reported,
 } from "../../../engine/index.ts";
 import { groupKindKey, parseRefKey } from "../../../object/index.ts";
-import { awaitedDeleteHooks, type Item, isChanging, type Requests, type State } from "../decide/index.ts";
+import { awaitedDeleteHooks, type Item, isChanging, type Outcome, type Requests, type State } from "../decide/index.ts";
 import { Findings } from "./findings.ts";
 import { StoredOrder } from "./order.ts";
-import { policyOf } from "./policy.ts";
+import { outcomesOf } from "./outcomes.ts";
 import type { RemovalsPorts } from "./ports.ts";
+import { Reports } from "./reports.ts";
 
 export type { RemovalsPorts } from "./ports.ts";
 
-/** How soon the engine asks again whether the accepted files have settled. */
-const SETTLING_MS = 100;
-
-/** The core's own waits. If one of them is an object's first finding, no rule about the cluster keeps an uninstall from beginning. */
-const BEFORE_UNINSTALL: ReadonlySet<string> = new Set<RuleName>(["new-leader", HOOKS_FIRST]);
-
-/** Connects the core's prune rules with those of the engine. */
-export class Removals {
-  /** For the engine, like `policies`, `source` and `order`. */
-  readonly inventory: Inventory = new Inventory();
-  readonly policies: RemovalPolicies;
-  readonly source: RemovalSource;
+/** Gives the engine the core's verdicts, and keeps the engine's results for the core's next decision. */
+export class Removals implements RemovalVerdicts {
   readonly order: RemovalOrder;
+  readonly reports: Reports;
   /**
    * For the `Situation`. The engine ends a confirmation when its object is desired again, so its uid names one removal. A
-   * reason that the confirmation did not list still keeps the object: see {@link isHeld}.
+   * reason that the confirmation did not list still keeps the object: see {@link outcomeOf}.
    */
   readonly confirmed: Requests["confirmed"];
   readonly #ports: RemovalsPorts;
   /** A state that is read again has new records, so its timers restart. */
   readonly #seenAt: WeakMap<NonNullable<Item["removal"]>, number> = new WeakMap();
   #findings: Findings | undefined;
+  #outcomes: { readonly of: State; readonly byKey: ReadonlyMap<string, Outcome> } | undefined;
 
   constructor(ports: RemovalsPorts) {
-    const { view, clock, engine, scanNow, settlesAt } = ports;
     this.#ports = ports;
-    this.order = new StoredOrder(view);
-    this.confirmed = { has: (id) => engine().isConfirmed(id.slice(0, id.indexOf("/"))) };
-    this.policies = {
-      of: (addon) => policyOf(ports, addon),
-      originOf: (key) => this.#originOf(key),
-      findingsOf: (key) => this.#current.of(key),
-      pending: [],
-      get kinds() {
-        return undesiredKinds(view.state);
-      },
-    };
-    this.source = {
-      protectedBy: (ref) => this.#current.unresolved(ref),
-      doubtOf: () => undefined,
-      settlesAt: () => Math.max(settlesAt(), isChanging(view.situation) ? clock.monotonic() + SETTLING_MS : -Infinity),
-      scanNow,
+    this.order = new StoredOrder(ports.view);
+    this.reports = new Reports(ports);
+    this.confirmed = { has: (id) => ports.engine().isConfirmed(id.slice(0, id.indexOf("/"))) };
+  }
+
+  of({ key, package: label }: Pick<LiveRecord, "key" | "package">): RemovalVerdict {
+    const { view, clock } = this.#ports;
+    const { situation, state } = view;
+    const { addon = label, member, removal } = state.inventory.get(view.keyOf(key)) ?? {};
+    if (removal !== undefined && !this.#seenAt.has(removal)) this.#seenAt.set(removal, clock.monotonic());
+    if (this.#findings?.situation !== situation) this.#findings = new Findings(this.#ports);
+    const seen = this.reports.of(key);
+    const owner = state.addons.get(addon ?? "");
+    return {
+      ...seen,
+      findings: this.#findings.of({ ...seen, key, label }),
+      addon,
+      // A file at the top of the directory is an add-on.
+      file: member?.file ?? addon,
+      change: removal?.generation,
+      removedAt: removal && this.#seenAt.get(removal),
+      isGenerated: member?.isGenerated,
+      isAddonPresent: owner?.source !== undefined,
+      isUninstalled: owner?.isUninstalled,
     };
   }
 
-  /** See `ClusterView.isHeld`. */
-  isHeld(key: string): boolean {
+  get isSettling(): boolean {
+    const { view, clock, settlesAt } = this.#ports;
+    return isChanging(view.situation) || settlesAt() > clock.monotonic();
+  }
+
+  get kinds(): readonly string[] {
+    return undesiredKinds(this.#ports.view.state);
+  }
+
+  scanNow(signal: AbortSignal): Promise<void> {
+    return this.#ports.scanNow(signal);
+  }
+
+  take(desired: DesiredSet): void {
+    this.reports.take(desired);
+  }
+
+  note(key: string, reported: Reported): void {
+    this.reports.note(key, reported);
+  }
+
+  save(remaining: Remaining): MissingState {
+    return this.reports.save(remaining);
+  }
+
+  remember(saved: MissingState): void {
+    this.reports.remember(saved);
+  }
+
+  /** Takes the engine's results for the objects of removed packages. Call it before the core decides. */
+  readOutcomes(): void {
     const { view, engine } = this.#ports;
-    const [row, name] = [view.rowOf(key), view.state.inventory.get(key)?.addon];
-    if (row === undefined || name === undefined) return true;
-    const isUninstalled = view.state.addons.get(name)?.isUninstalled === true;
+    const byKey = new Map<string, Outcome>();
     // An uninstall neither begins nor ends while the engine's view is outdated.
-    if (!view.isDeclared || !engine().health.isSynced) return !isUninstalled;
-    const status = engine().statusOfObject(row.key);
-    if (isUninstalled) return status.kind === "kept" || status.kind === "ignored";
-    return status.kind !== "waiting" || !BEFORE_UNINSTALL.has(status.filter ?? "") || this.#holdsDeleteHooks(name);
+    const addons = view.isDeclared && engine().health.isSynced ? view.state.addons : [];
+    for (const [name, { source, renders }] of addons) {
+      if (source !== undefined || renders.length === 0) continue;
+      const statuses = view.itemsOf(name).map(([key]) => {
+        const row = view.rowOf(key);
+        const isRemoved = row !== undefined && row.desired === undefined;
+        return [key, isRemoved ? engine().statusOfObject(row.key) : ({ kind: "ignored" } as const)] as const;
+      });
+      const awaitsHooks = statuses.length > 0 && awaitedDeleteHooks(view.situation, name) !== undefined;
+      for (const [key, outcome] of outcomesOf(statuses, awaitsHooks)) byKey.set(key, outcome);
+    }
+    this.#outcomes = { of: view.state, byKey };
+  }
+
+  /** See `ClusterView.outcomeOf`. */
+  outcomeOf(key: string): Outcome {
+    return (this.#outcomes?.of === this.#ports.view.state && this.#outcomes.byKey.get(key)) || "pending";
   }
 
   /** Whether to accept a source without add-ons: a user has confirmed a deletion that it causes, or it is accepted already. */
@@ -88,31 +127,6 @@ export class Removals {
       const live = removal === undefined ? view.rowOf(key)?.live : undefined;
       return live !== undefined && engine().isConfirmed(live.uid);
     });
-  }
-
-  /** Delete hooks can destroy what a held object needs. A Namespace or CRD may itself be waiting for them. */
-  #holdsDeleteHooks(name: string): boolean {
-    const { view, engine } = this.#ports;
-    if (awaitedDeleteHooks(view.situation, name) === undefined) return false;
-    return view.itemsOf(name).some(([key]) => {
-      const status = engine().statusOfObject(view.rowOf(key)?.key ?? key);
-      return status.kind === "kept" && isHeld(status) && !(isData(status) && status.untilMs !== undefined);
-    });
-  }
-
-  #originOf(engineKey: string): RemovalOrigin | undefined {
-    const { view, clock } = this.#ports;
-    const item = view.state.inventory.get(view.keyOf(engineKey));
-    if (item === undefined) return undefined;
-    const { addon, member, removal } = item;
-    if (removal !== undefined && !this.#seenAt.has(removal)) this.#seenAt.set(removal, clock.monotonic());
-    return { addon, file: member?.file, change: removal?.generation, removedAt: removal && this.#seenAt.get(removal) };
-  }
-
-  get #current(): Findings {
-    if (this.#findings?.situation !== this.#ports.view.situation)
-      this.#findings = new Findings(this.#ports, this.inventory);
-    return this.#findings;
   }
 }
 

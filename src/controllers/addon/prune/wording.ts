@@ -1,8 +1,20 @@
 // Puts the core's verdicts into words. Nothing here can end a verdict, or change its effect.
+
 import { FIX_FIRST, type Finding, untilConfirmed, untilFixed, WAS_EMPTY } from "../../../engine/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
 import { resumeCommand, userPinOf } from "../cycle/why.ts";
-import { type Item, isEmptied, named, type Survey, type Verdict } from "../decide/index.ts";
+import {
+  activeOf,
+  awaitedDeleteHooks,
+  type Item,
+  isEmptied,
+  named,
+  renderOf,
+  type Survey,
+  type Verdict,
+} from "../decide/index.ts";
+import { hookNames } from "../packages/hooks.ts";
+import { cachedRender } from "../packages/stored-render.ts";
 import type { RemovalsPorts } from "./ports.ts";
 import { type Obstacle, obstaclesOf } from "./progress.ts";
 
@@ -25,6 +37,10 @@ const LATER_MS = 1_000;
 /** After this time, a user is offered a prune that still waits. A dependency or hook may need that very prune. */
 const DEADLOCK_MS = 5 * 60_000;
 
+/** The end of a hook changes the state, so no timer has to notice it. */
+const HOOKS_MS = 60_000;
+
+const DELETE_EVENTS = ["pre-delete", "post-delete"] as const;
 const URGENCY: readonly Obstacle["state"][] = ["failed", "waiting", "soon"];
 
 /** The wording for one situation. */
@@ -39,12 +55,12 @@ export class Wording {
   }
 
   /** A wait that is too short to report. */
-  brief(): Words {
+  #brief(): Words {
     return { message: "", untilMs: this.#ports.clock.monotonic() + SOON_MS };
   }
 
   of({ cause, subject: name }: Verdict, subject: Subject): Words {
-    const { view, distrustsUntil } = this.#ports;
+    const { view, distrustsUntil, settlesAt } = this.#ports;
     const { doubt } = subject;
     switch (cause) {
       case "unwritable":
@@ -56,13 +72,13 @@ export class Wording {
       case "overtaken":
         return { ...untilFixed("it was applied from files that could not be stored"), doubt };
       case "changing":
-        return { ...this.brief(), doubt };
+        return { message: "", untilMs: Math.max(settlesAt(), this.#brief().untilMs ?? 0), doubt };
       case "new-leader": {
         const message = "the leader has just started, and its files may be an unfinished copy";
         return {
           message,
           until: "it has led for ten seconds",
-          untilMs: Math.max(distrustsUntil(), this.brief().untilMs ?? 0),
+          untilMs: Math.max(distrustsUntil(), this.#brief().untilMs ?? 0),
         };
       }
       case "declared":
@@ -85,8 +101,8 @@ export class Wording {
         return this.#unhealthy(name);
       case "unmanaged":
         return { message: `package ${name} is Unmanaged` };
-      case "paused":
-        return { message: "it is paused", isStuck: true, until: "the pause ends" };
+      case "invalid-request":
+        return { message: "its entry in the control ConfigMap is invalid" };
       case "pinned-uninstall": {
         const resume = resumeCommand(userPinOf(view.control, name));
         return {
@@ -100,17 +116,38 @@ export class Wording {
       case "protected":
         return { message: "it was held or about to be protected, and no confirmation has listed it" };
       case "omitted-for-apis":
-        return { message: `package ${name} omits it since the cluster's version or APIs changed` };
+        return { message: omitsForApis(name), isStuck: true, until: `${name} is upgraded` };
+      case "removed-for-apis":
+        return { message: omitsForApis(name) };
+      case "api-unavailable": {
+        const { addon } = named(view.state, name) ?? {};
+        const [group] = (addon && renderOf(addon, activeOf(addon).render))?.details?.capabilities?.unavailable ?? [];
+        const message = `package ${name} was rendered while the API group ${group} was unavailable`;
+        return { message, isStuck: true, until: `${name} is rendered with all APIs` };
+      }
       case "rollback-data": {
         const isAutomatic = view.state.addons.get(name)?.history.at(-1)?.automatic !== undefined;
         const message = `${isAutomatic ? "an automatic rollback" : "a rollback"} deletes no ${parseRefKey(subject.key).kind}`;
         return { message, isLeftOver: true };
       }
-      case "delete-hooks":
-        return { message: `package ${name} has delete hooks, which can destroy data`, isWarning: true };
+      case "delete-hooks": {
+        const hooks = hookNames(cachedRender(awaitedDeleteHooks(view.situation, name), view.bodies), DELETE_EVENTS);
+        const message = `package ${name} has delete hooks, which can destroy data: confirming runs them (${hooks.join(", ")})`;
+        return { message, isWarning: true };
+      }
       case "uninstalling":
-        return this.brief();
+        return awaitedDeleteHooks(view.situation, name) === undefined ? this.#brief() : this.#hooksFirst(name);
     }
+  }
+
+  #hooksFirst(name: string): Words {
+    const { view, packages, clock } = this.#ports;
+    const { attempt } = view.state.addons.get(name) ?? {};
+    const failure =
+      packages().errorOf(name) ?? (attempt?.phase === "pre-delete" ? attempt.failure?.message : undefined);
+    const advice = failure === undefined ? "" : `: ${failure}; to skip them, restore the package with hooks: Skip`;
+    const message = `the pre-delete hooks run first${advice}`;
+    return { message, until: "the pre-delete hooks have finished", untilMs: clock.monotonic() + HOOKS_MS };
   }
 
   /** The most urgent thing that an add-on has yet to do. */
@@ -133,7 +170,7 @@ export class Wording {
 
   #incomplete({ sinceMs }: Subject, name: string): Words {
     const obstacle = this.#obstacleOf(name);
-    if (obstacle === undefined || obstacle.state === "soon") return this.brief();
+    if (obstacle === undefined || obstacle.state === "soon") return this.#brief();
     const now = this.#ports.clock.monotonic();
     const isStuck = obstacle.state === "failed" || now - sinceMs > DEADLOCK_MS;
     return {
@@ -170,4 +207,8 @@ export class Wording {
       return "a pattern in .keelsonignore may only hide it, as the excluded files have changed: if so, correct the pattern";
     return `it may have been applied from another source (path, --source or default namespace), and ${source} does not declare it`;
   }
+}
+
+function omitsForApis(name: string): string {
+  return `package ${name} omits it since the cluster's version or APIs changed`;
 }

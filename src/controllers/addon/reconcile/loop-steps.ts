@@ -57,6 +57,7 @@ export class LoopSteps {
       nodes: parts.nodes,
       term: () => (options.prune.isPartial === true ? undefined : context.term()),
       reload: (signal) => this.reload(signal),
+      withReports: (situation) => parts.removals.reports.addTo(situation),
       withNotes: (before, after) => this.#withNotes(before, after),
       onStored: (before, after) => this.#onStored(before, after),
       declare: (unsaved) => this.#declare(unsaved),
@@ -83,9 +84,10 @@ export class LoopSteps {
 
   /** Decides and stores what is due. */
   async decide(): Promise<void> {
-    const { cycle, pipeline } = this.#parts;
+    const { cycle, pipeline, removals } = this.#parts;
     cycle.touch();
     await pipeline.update();
+    removals.readOutcomes();
     await this.cycle.step().finally(() => this.#notePins());
   }
 
@@ -192,7 +194,7 @@ export class LoopSteps {
   }
 
   async #declare(unsaved: ReadonlyMap<string, Member | undefined>): Promise<void> {
-    const { cycle, feed, packages, engine, pipeline } = this.#parts;
+    const { cycle, feed, packages, engine, pipeline, removals } = this.#parts;
     const before = feed.state;
     this.#isWritingUnsaved = [...unsaved.values()].some((member) => member !== undefined);
     // A suspension that the new state begins must be active before its objects are.
@@ -202,6 +204,7 @@ export class LoopSteps {
     if (!isNew && before === cycle.state) return;
     // The state decides about prunes too, even if it has the same objects.
     if (!isNew) engine.pass().catch(() => {});
+    removals.readOutcomes();
     // A package reads the values that the set declares from the engine.
     await pipeline.update();
     this.#context.onDeclared();

@@ -72,7 +72,6 @@ export class SetParts {
     this.feed = new EngineFeed({
       view: this.cycle,
       engine: () => this.engine,
-      policies: () => this.removals.policies,
       isPartial: prune.isPartial === true,
     });
     this.engine = this.#buildEngine();
@@ -190,18 +189,17 @@ export class SetParts {
       distrustsUntil: () => this.cycle.distrustsUntil,
       scanNow: (signal) => this.scanNow(signal),
       isPlan: this.#context.mode === "plan",
+      saved: this.#context.state?.missing,
+      onReported: this.#context.mode === "plan" ? () => {} : this.#context.onEdit,
     });
   }
 
   #buildEngine(): Engine {
     const [{ client, clock, watchdog }, { prune, intervalMs }, context] = [this.#ports, this.#options, this.#context];
-    const { source, inventory, order } = this.removals;
     const options: EngineOptions = {
       ...context.engine,
-      // The state tells when the files have settled.
-      prune: { ...prune, settleMs: 0, dataSettleMs: context.mode === "daemon" ? intervalMs : 0, order },
-      source,
-      inventory,
+      prune: { ...prune, dataSettleMs: context.mode === "daemon" ? intervalMs : 0 },
+      verdicts: this.removals,
       gate: async (desired) => this.feed.complete(desired),
       beforeDeclared: async (desired) => {
         await this.health.beforeApply(context.term(), desired);
@@ -294,7 +292,7 @@ export class SetParts {
     return new Confirmations({
       ...{ clock, log, changeLog },
       engine: this.engine,
-      inventory: this.removals.inventory,
+      inventory: this.removals.reports,
       spent: state?.spentConfirmation,
       heldOverrides: () => this.pipeline.current?.heldOverrides?.digest,
       removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),

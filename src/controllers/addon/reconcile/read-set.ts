@@ -101,7 +101,7 @@ function asStored(state: State): ClusterView {
     isProven: () => true,
     isProtected: () => false,
     blockedBy: () => [],
-    isHeld: () => false,
+    outcomeOf: () => "due",
     stampOn: () => undefined,
     labelledAs: () => [],
     jobs: new Map(),

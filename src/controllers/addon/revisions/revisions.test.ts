@@ -66,7 +66,7 @@ function situationOf(
         isProven: () => true,
         isProtected: () => false,
         blockedBy: () => [],
-        isHeld: () => false,
+        outcomeOf: () => "due" as const,
         stampOn: () => undefined,
       },
       ...{ labelledAs: () => [], jobs: nothing, healthOf: () => "unknown", apis: "" },

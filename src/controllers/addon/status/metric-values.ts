@@ -22,7 +22,6 @@ const NOTHING_YET: EngineMetrics = {
   held: [],
   leftOver: 0,
   conflicts: 0,
-  fights: 0,
   unavailableKinds: 0,
 };
 

@@ -83,7 +83,7 @@ class World {
         isProven: () => true,
         isProtected: () => false,
         blockedBy: () => [],
-        isHeld: () => false,
+        outcomeOf: () => "due",
         stampOn: () => undefined,
         labelledAs: () => [],
         jobs: new Map(),
