@@ -1,7 +1,7 @@
 // Which folder of src/ may import which. The rules below are generated from the table.
 
 /** Each layer lists its own folders and those of all lower layers. */
-const layer0 = ["errors", "async", "loopback"];
+const layer0 = ["errors", "async", "loopback", "appearance"];
 const layer1 = [...layer0, "object", "gotemplate", "log", "metrics"];
 const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness", "webhooks"];
 const layer3 = [...layer2, "engine", "history", "leader-election", "runtime"];
@@ -16,6 +16,7 @@ const LAYERS = {
   errors: [],
   async: ["errors"],
   loopback: [],
+  appearance: [],
   object: layer0,
   gotemplate: layer0,
   // Folders of the same layer may not import each other, unless listed here.
@@ -131,6 +132,7 @@ const ADDON = [
   "config-maps",
   "store",
   "migration",
+  "explain",
   "overrides",
   "desired",
   "cycle",
@@ -161,6 +163,14 @@ module.exports = {
     ...indexRules,
     ...engineRules,
     ...addonRules,
+    {
+      name: "cli-without-dashboard",
+      severity: "error",
+      comment:
+        "What both show is in src/appearance or controllers/addon/explain. operations.ts only loads `keelson dashboard`.",
+      from: { path: "^src/cli/", pathNot: ["^src/cli/operations[.]ts$", TESTS] },
+      to: { path: "^src/dashboard/" },
+    },
     {
       name: "known-folder",
       severity: "error",

@@ -4,7 +4,7 @@
  * `api/` has the routes, `views/` builds their responses from the running controllers, and `forward/` is `keelson dashboard`,
  * which forwards a local port to the leader.
  *
- * `api/*-types.ts` define the JSON under `/api/v1`. They import only each other, so that `ui/` can share them. Times in them are
+ * `api/*-types.ts` define the JSON under `/api/v1`. They import only each other and `appearance`, so that `ui/` can share them. Times in them are
  * RFC 3339 strings, and Secret values are masked.
  *
  * Invariants: while no page is open, the only work is recording the timeline. An action either does what its preview showed or
@@ -20,16 +20,6 @@ export type { ObjectDetail, ObjectRowView } from "./api/object-types.ts";
 export type { Overview } from "./api/overview-types.ts";
 export type { Preview } from "./api/ports.ts";
 export type { SriovStatus } from "./api/sriov-types.ts";
-export {
-  type Appearance,
-  appearanceOfAddon,
-  PHASES,
-  READINESS,
-  STATES,
-  shortVersion,
-  type Tone,
-} from "./api/states.ts";
-export type { DashboardAddress } from "./forward/dashboard-front.ts";
 export { openDashboard } from "./forward/open-dashboard.ts";
 export type { DashboardOptions } from "./views/dashboard.ts";
 export { Dashboard } from "./views/dashboard.ts";

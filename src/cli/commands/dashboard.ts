@@ -1,5 +1,4 @@
 import { spawn } from "node:child_process";
-import type { DashboardAddress } from "../../dashboard/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Command } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -30,7 +29,7 @@ export const dashboardCommand: Command = {
       throw new KeelsonError("InvalidFlag", message, { object: "--port" });
     }
     const opens = host.stdout.isTerminal && !options.has("no-browser");
-    const onReady = ({ url, signIn }: DashboardAddress): void => {
+    const onReady = ({ url, signIn }: { readonly url: string; readonly signIn?: string | undefined }): void => {
       host.progress.clear();
       host.stdout.write(`${url} (press Ctrl-C to stop)\n`);
       if (opens) openBrowser(signIn ?? url);

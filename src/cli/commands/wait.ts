@@ -7,6 +7,7 @@ import { despiteFailedCheck, lackOfArtifact, parseWanted, rejectionOf, rejection
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
+import { shellQuote } from "../terminal/shell-quote.ts";
 import { countOf, formatPlace } from "../terminal/table.ts";
 import { WaitProgress } from "../wait-progress.ts";
 
@@ -322,7 +323,7 @@ function whyNotInSync(report: StatusReport): string {
   if (phase === "starting") return "the daemon is starting";
   const [first] = objects.filter(({ state }) => state !== "omitted");
   if (count("failed") + count("blocked") + count("fighting") > 0)
-    return `${first?.object.kind} ${first?.object.name} ${first?.state}: ${first?.message}`;
+    return `${first?.object.kind} ${first?.object.name} ${first?.state}: ${first?.message}${seeStatus(first?.addon)}`;
   const [problem] = report.problems;
   if (problem !== undefined)
     return problem.file === "" ? problem.message : `${formatPlace(problem)}: ${problem.message}`;
@@ -347,10 +348,16 @@ function whyNotInSync(report: StatusReport): string {
  */
 function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
   const addon = addons.find(
-    ({ stage, asDeclared }) =>
-      !asDeclared && ["hooks", "rendering", "taking-over", "waiting", "paused", "orphaning"].includes(stage ?? ""),
+    ({ stage = "current", asDeclared }) =>
+      !asDeclared && !["current", "pinned", "unmanaged", "lagging"].includes(stage),
   );
-  return addon && `${addon.name} is ${addon.message ?? "being rendered"}`;
+  if (addon === undefined) return undefined;
+  const { name, stage, message = "being rendered" } = addon;
+  return stage === "failed" ? `${name} has failed: ${message}${seeStatus(name)}` : `${name} is ${message}`;
+}
+
+function seeStatus(addon: string | undefined): string {
+  return addon === undefined ? "" : `; see keelson status ${shellQuote(addon)}`;
 }
 
 function notHealthy({ summary, files = [], advice = [] }: StatusReport): string {

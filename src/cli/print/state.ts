@@ -1,4 +1,4 @@
-import { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../dashboard/index.ts";
+import { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../appearance/index.ts";
 import type { PaintedCell } from "../terminal/table.ts";
 import type { Paint } from "./report.ts";
 
@@ -11,14 +11,14 @@ const COLOURS: Readonly<Record<Tone, keyof Paint>> = {
   quiet: "faint",
 };
 
-/** The dashboard's label and colour for each state, keyed by the state's name in the status ConfigMap. */
+/** The label and colour for each state, keyed by the state's name in the status ConfigMap. */
 const LOOKS = {
   phase: PHASES,
   readiness: READINESS,
   object: { ...STATES, waiting: STATES.blocked },
 };
 
-/** A state with the dashboard's label and colour. An unknown state from a newer release is shown verbatim. */
+/** A state with its label and colour. An unknown state from a newer release is shown verbatim. */
 export function stateCell(of: "phase" | "readiness" | "object", state: string, paint?: Paint): PaintedCell {
   return cellOf(
     new Map<string, Appearance>(Object.entries(LOOKS[of])).get(state) ?? { label: state, tone: "quiet" },
@@ -26,7 +26,7 @@ export function stateCell(of: "phase" | "readiness" | "object", state: string, p
   );
 }
 
-/** Converts a state's dashboard label and colour to a table cell. */
+/** Converts a state's label and colour to a table cell. */
 export function cellOf({ label, tone }: Appearance, paint?: Paint): PaintedCell {
   return { text: label.toLowerCase(), paint: paint?.[COLOURS[tone]] ?? String };
 }

@@ -1,17 +1,19 @@
 import {
   canConfirm,
+  commandLine,
   describeItems,
   type ExplainedOutcome,
   explainRemovals,
   type HeldItem,
   type HeldReport,
+  type NextCommand,
+  nextCommandsOf,
+  readerOf,
   type StatusObject,
   type StatusReport,
 } from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
-import { isRemote } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
 import { formatPlace } from "../terminal/table.ts";
 import type { AddonStatus } from "./addons.ts";
 import { describeHold, describePause } from "./hold.ts";
@@ -126,35 +128,12 @@ export function ownMessage({ stage, message }: AddonStatus, own: StatusReport): 
   return message === undefined || isRepeated ? [] : [message];
 }
 
-/** The `--overrides` paths of the daemon or `keelson apply` that wrote the status. */
-export function overridePaths({ overrides }: StatusReport): readonly string[] {
-  return overrides === undefined ? [] : (overrides.paths ?? [overrides.path]);
-}
-
 /** The suggested commands for an add-on. `own` is the status, filtered to this add-on. */
 export function nextSteps(addon: AddonStatus, own: StatusReport, directory: string): readonly NextStep[] {
-  const { problems, pins = [], dependencies = [], pauses = [], upgrades = [] } = own;
-  const name = shellQuote(addon.name);
-  const isRejected = own.objects.some(({ state }) => state === "failed") && (own.held.changes ?? []).length === 0;
-  const awaited = new Set([...dependencies, ...own.objects].flatMap(({ after }) => after ?? []));
-  awaited.delete(addon.name);
-  // Add the `--overrides` paths to the suggested `keelson plan`, which would otherwise propose to undo those overrides.
-  // `--environment` is not needed, because `plan` reads the environment from the cluster.
-  const overrides = overridePaths(own).map((path) => ` --overrides ${shellQuote(path)}`);
-  const steps: readonly (readonly [boolean, ...NextStep])[] = [
-    [
-      problems.length > 0 || isRejected,
-      "To check a fix",
-      // If the source is a commit or an artifact, which cannot be edited, print the placeholder DIR for a local checkout.
-      `keelson plan ${isRemote(directory) ? "DIR" : shellQuote(directory)} ${name}${overrides.join("")}`,
-    ],
-    [addon.stage === "failed" && addon.chart !== undefined, "To retry as it is", `keelson retry ${name}`],
-    [pins.length > 0, "To see its versions", `keelson history ${name}`],
-    // Do not suggest `keelson resume` after an automatic rollback, because the add-on's status message already does.
-    [pins.length > 0 && addon.stage !== "rolled-back", "To end the rollback", `keelson resume ${name}`],
-    [upgrades.some(({ reason }) => reason !== undefined), "To roll back now", `keelson rollback ${name}`],
-    ...[...awaited].map((other) => [true, "To see why", `keelson status ${shellQuote(other)}`] as const),
-    [pauses.some((pause) => pause.addon === addon.name), "To end the pause", `keelson unpause ${name}`],
-  ];
-  return steps.flatMap(([applies, ...step]) => (applies ? [step] : []));
+  return nextCommandsOf(addon, own).map((command) => stepOf(command, own, directory));
+}
+
+/** A command as it is printed for a status whose source is `directory`. */
+export function stepOf(command: NextCommand, report: StatusReport, directory: string): NextStep {
+  return [command.purpose, commandLine(command, readerOf(report, directory))];
 }

@@ -47,6 +47,7 @@ const platform: StatusReport = {
       state: "broken",
       stage: "failed",
       message: `certs/keelson.yaml: ${HOOK}`,
+      next: [{ purpose: "To retry as it is", args: ["retry", "certs"] }],
       chart: chart("certs", "1.0.0"),
       nextChart: chart("certs", "2.0.0"),
     }),
@@ -176,6 +177,12 @@ describe("the status of 25 add-ons", () => {
 
     expect(await out()).not.toContain("v1:");
     expect(await out("--all")).toMatch(/ConfigMap web\/a\n.*ConfigMap web\/b\n[\s\S]*--confirm v1:all/);
+  });
+
+  it("suggests commands for an object that the API server rejects", () => {
+    const objects = [{ addon: "a0", object: refOf("a"), state: "failed", message: "Invalid: spec.replicas" }];
+
+    expect(blockOf(printed({ objects }), "a0")).toMatch(/keelson plan DIR a0\n.*keelson retry a0/);
   });
 
   it("cuts a long list of causes, and points to the rest", () => {

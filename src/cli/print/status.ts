@@ -1,17 +1,17 @@
+import { appearanceOfAddon } from "../../appearance/index.ts";
 import {
   type ChangeNote,
   canConfirm,
+  checkFix,
   type DaemonReport,
   describeItems,
   type HeldItem,
-  type StatusObject,
+  readerOf,
   type StatusReport,
-  UNLABELLED_ADVICE,
 } from "../../controllers/addon/index.ts";
-import { appearanceOfAddon } from "../../dashboard/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { abridged, describeRef } from "../../object/index.ts";
-import { addonOfItem, type OmittedReport, statusOfAddon } from "../../operations/index.ts";
+import { addonOfItem, statusOfAddon } from "../../operations/index.ts";
 import { artifactLabel, describeArtifact } from "../artifact.ts";
 import { formatAge } from "../terminal/format-age.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
@@ -31,8 +31,8 @@ import {
   hasHolds,
   type NextStep,
   nextSteps,
-  overridePaths,
   ownMessage,
+  stepOf,
 } from "./status-causes.ts";
 import { permissionRows } from "./status-permissions.ts";
 import { type SharedCause, splitShared } from "./status-shared.ts";
@@ -97,7 +97,11 @@ export function printStatus(report: Shown, paint: Paint, options: PrintStatusOpt
     more(blocks.length - shown.length, "add-on needs attention", "add-ons need attention"),
     printSetCauses(report, new Set(addons.map(({ name }) => name)), view),
     ...webhookNotes(report).map((note) => wrapText(note, { columns, indent: 0 })),
-    printOmitted(objects.filter(({ state }) => state === "omitted").map(withHint), paint, report.summary.omitted),
+    printOmitted(
+      objects.filter(({ state }) => state === "omitted"),
+      paint,
+      report.summary.omitted,
+    ),
     ...[hold ?? [], pins].flat().map((pin) => printWaiting(pin, paint, isWhole)),
     isWhole ? printHeld(report.held, paint) : "",
     printSet(report, view),
@@ -197,7 +201,10 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
     leftOut === undefined ? [] : [`Not shown (status size limit): ${formatSummary({ ...leftOut }, [])}`],
   ];
   if (causes.flat().length === 0) return "";
+  const hasFailure =
+    rest.problems.some(({ file }) => file !== "") || rest.objects.some(({ state }) => state === "failed");
   const steps: readonly NextStep[] = [
+    ...(hasFailure ? [stepOf(checkFix(), report, view.directory)] : []),
     ...((hold ?? suspended) === undefined ? [] : [["To end the rollback", "keelson resume"] as const]),
     ...(!hasHolds(removed) || view.isWhole ? [] : [["To review and confirm", "keelson prune"] as const]),
   ];
@@ -253,7 +260,7 @@ function printSet(report: Shown, { paint, now, isWhole }: View): string {
     ...clusterRows(report),
     ...(report.set === "" ? [] : [["Set:", report.set]]),
     ["Directory:", report.path],
-    ...overridePaths(report).map((path) => ["Overrides:", path]),
+    ...readerOf(report, report.path).overrides.map((path) => ["Overrides:", path]),
     ...[report.artifact ?? []].flat().map((artifact) => [artifactLabel(artifact), describeArtifact(artifact)]),
     ["Leader:", leaderText(report, isWhole)],
     ...(isWhole && revision !== undefined ? [["Revision:", String(revision)]] : []),
@@ -275,9 +282,3 @@ const ELECTION: Readonly<Record<"follow" | "lease" | "always", string>> = {
   lease: "holds the Lease",
   always: "no election",
 };
-
-/** Extracts the hint about a mistyped label, which the status stores at the end of the object's message. */
-function withHint(omitted: StatusObject): OmittedReport {
-  const hint = /(?:skipped:|selects it;) (.*)/.exec(omitted.message)?.[1];
-  return hint === undefined || hint === UNLABELLED_ADVICE ? omitted : { ...omitted, hint };
-}

@@ -5,6 +5,7 @@
  *
  * - `decide`: the life cycle as pure functions of one stored state
  * - `config-maps`, `store`, `migration`: Keelson's ConfigMaps, the store of that state, and the import from earlier releases
+ * - `explain`: the words and the next commands for each reason of the core
  * - `overrides`, `desired`: read files, overrides and packages
  * - `cycle`: runs the core, stores its decisions, and gives their objects to the engine
  * - `health`, `packages`, `prune`: readiness, renders and hooks, and prunes
@@ -40,6 +41,7 @@ export {
   wantedContent,
 } from "./decide/index.ts";
 export * from "./desired/index.ts";
+export { checkFix, commandLine, type NextCommand, retry, seeVersions, seeWhy } from "./explain/index.ts";
 export * from "./health/index.ts";
 export * from "./packages/index.ts";
 export { hasPasswordsForData } from "./packages/passwords.ts";

@@ -1,10 +1,11 @@
 // Response types of the routes `addons` and `addon`. Shared with `ui/`.
+
+import type { ObjectState, ReadinessView } from "../../appearance/index.ts";
 import type { ActionRequest } from "./action-types.ts";
 import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView } from "./history-types.ts";
 import type { FieldChangeView, ObjectName, ObjectRowView, OverriddenView } from "./object-types.ts";
-import type { ObjectState, ReadinessView } from "./state-types.ts";
 
 /**
  * An add-on: a top-level file, a top-level folder, or a package (a folder with a `keelson.yaml`). The inherited field

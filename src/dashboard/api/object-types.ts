@@ -1,5 +1,5 @@
+import type { ObjectState, ReadinessView } from "../../appearance/index.ts";
 import type { PauseView } from "./control-types.ts";
-import type { ObjectState, ReadinessView } from "./state-types.ts";
 
 // Response types of the routes for objects, and of the timeline.
 

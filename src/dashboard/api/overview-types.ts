@@ -1,9 +1,9 @@
+import type { Appearance, PhaseView } from "../../appearance/index.ts";
 import type { AddonStatusView, CauseText, ProblemView } from "./addon-types.ts";
 import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView, RevisionView } from "./history-types.ts";
 import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
-import type { Appearance, PhaseView } from "./state-types.ts";
 
 // The response type of the route `overview`, and its parts.
 

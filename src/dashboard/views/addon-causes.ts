@@ -2,9 +2,21 @@
 // computed here. Pure.
 
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
-import { confirmationOf, describeItems, explainRemovals, sizeOf } from "../../controllers/addon/index.ts";
+import {
+  checkFix,
+  commandLine,
+  commandsForRejected,
+  confirmationOf,
+  describeItems,
+  explainRemovals,
+  type NextCommand,
+  nextCommandsOf,
+  readerOf,
+  retry,
+  seeVersions,
+  sizeOf,
+} from "../../controllers/addon/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
-import { isRemotePath } from "../../source/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 
@@ -23,10 +35,19 @@ export function causesOf(input: CauseInput): readonly Cause[] {
   const ofVersion = [failedHooks, errors, rollbacks, waits, upgrades].flatMap((find) =>
     find(input).slice(0, MAX_CAUSES),
   );
-  return [
-    ...(ofVersion.length > 0 ? ofVersion : otherStage(input)),
+  const isTold = ofVersion.some(({ kind }) => input.addon.stage !== "failed" || kind === "hook" || kind === "error");
+  const causes = [
+    ...(isTold ? [] : ownReason(input)),
+    ...ofVersion,
     ...[heldPrunes, heldChanges, unreadyObjects, unappliedObjects].flatMap((find) => find(input).slice(0, MAX_CAUSES)),
   ].map((cause) => ({ ...cause, detail: shortText(cause.detail, MAX_DETAIL) }));
+  const [first, ...others] = causes;
+  if (first === undefined || causes.some(({ commands = [], action }) => commands.length > 0 || action)) return causes;
+  // A failure always has a next command, also if none of its causes suggests one.
+  const isFailure = input.addon.state === "failed" || input.addon.state === "broken";
+  return isFailure
+    ? [{ ...first, commands: commandsOf(input, nextCommandsOf(input.addon, input.own)) }, ...others]
+    : causes;
 }
 
 function failedHooks(input: CauseInput): readonly Cause[] {
@@ -38,15 +59,15 @@ function failedHooks(input: CauseInput): readonly Cause[] {
       : event.startsWith("post-")
         ? "The new version is applied."
         : stillRunning(input.addon, "The previous version");
-    const retry = retryAt === undefined ? "" : ` Keelson retries it at ${new Date(retryAt).toISOString()}.`;
+    const again = retryAt === undefined ? "" : ` Keelson retries it at ${new Date(retryAt).toISOString()}.`;
     const prefix = `${title.toLowerCase()}: `;
     return [
       {
         kind: "hook",
         title,
         detail: failure.toLowerCase().startsWith(prefix) ? failure.slice(prefix.length) : failure,
-        remedy: `${running} Read the hook's log, then fix what it needs, or the chart's values.${retry}`,
-        commands: [command(input, "To retry as it is", "retry")],
+        remedy: `${running} Read the hook's log, then fix what it needs, or the chart's values.${again}`,
+        commands: commandsOf(input, [retry(input.addon.name)]),
         action: { label: "Retry…", request: { kind: "retry", addon: input.addon.name } },
       },
     ];
@@ -57,21 +78,18 @@ function errors(input: CauseInput): readonly Cause[] {
   const { addon, own, hooks, descriptor } = input;
   const isOfHook = (message: string): boolean =>
     hooks.some(({ failure }) => failure && message.includes(failure.slice(0, 200)));
-  const problems = own.problems.filter(({ file }) => file !== "");
-  // An error in an override (a user's patch to the add-on) is listed under the override's file, not under the add-on. So if
-  // the add-on has failed and `problems` is empty, use its status message as the cause.
-  const found = problems.length === 0 && addon.stage === "failed" ? [{ message: addon.message ?? "" }] : problems;
   const isPackage = addon.kind === "package";
   const running = isPackage ? stillRunning(addon, "The last good render") : "Its valid documents are still applied.";
-  return found
-    .filter(({ message }) => !isOfHook(message))
-    .map((problem) => ({
+  return own.problems
+    .filter(({ file, message }) => file !== "" && !isOfHook(message))
+    .map(({ file, line, message }) => ({
       kind: "error",
       title: descriptor !== undefined && addon.stage !== "current" ? "The render failed" : "A file is invalid",
-      detail: problem.message,
-      ...("file" in problem && { file: problem.file, line: problem.line }),
+      detail: message,
+      file,
+      line,
       remedy: `${running} Fix the error: Keelson reads the change by itself.`,
-      commands: [command(input, "To check a fix", "plan", isRemotePath(own.path) ? "DIR" : own.path)],
+      commands: commandsOf(input, [checkFix(addon.name)]),
     }));
 }
 
@@ -92,7 +110,7 @@ function rollbacks(input: CauseInput): readonly Cause[] {
       detail: refused ?? reason,
       remedy:
         "Fix its files or overrides: Keelson then upgrades it again. Resume retries the same version, without automatic rollback.",
-      commands: [command(input, "To see its versions", "history")],
+      commands: commandsOf(input, [seeVersions(input.addon.name)]),
       action: { label: "Resume…", request: { kind: "resume", addon: input.addon.name } },
     }));
 }
@@ -124,22 +142,11 @@ function upgrades({ addon, own }: CauseInput): readonly Cause[] {
   });
 }
 
-const STAGE_TITLES: Readonly<Record<string, string>> = {
-  "control-error": "A pin or control entry cannot be applied, so the active version stays",
-  lagging: "This node has older files than the cluster",
-  "rolled-back": "The upgrade was rolled back",
-  "taking-over": "Its objects still belong to another manager",
-  waiting: "It waits for another add-on",
-  paused: "Its upgrade waits for the end of the pause",
-  orphaning: "Its objects are being orphaned",
-  rendering: "It is being rendered",
-  hooks: "Its hooks are running",
-  unmanaged: "It is unmanaged",
-};
-
-function otherStage({ addon: { stage = "current", message = "" } }: CauseInput): readonly Cause[] {
-  const title = STAGE_TITLES[stage];
-  return title === undefined ? [] : [{ kind: "stage", title, detail: message }];
+/** The reason of the add-on's stage, if the status has no entry with more detail. A pin has a banner of its own. */
+function ownReason(input: CauseInput): readonly Cause[] {
+  const { stage, title, message = "", next = [] } = input.addon;
+  if (title === undefined || stage === "pinned") return [];
+  return [{ kind: stage === "failed" ? "error" : "stage", title, detail: message, commands: commandsOf(input, next) }];
 }
 
 function heldPrunes(input: CauseInput): readonly Cause[] {
@@ -160,7 +167,7 @@ function heldPrunes(input: CauseInput): readonly Cause[] {
       title: `The prune of ${sizeOf(all) === 1 ? describeItems(all) : `${sizeOf(all)} objects`} is held`,
       detail: cause,
       remedy: `${reported.join(". ")}. ${remedy}`,
-      commands: [command(input, "To review and confirm", "prune")],
+      commands: commandsOf(input, [{ purpose: "To review and confirm", args: ["prune", input.addon.name] }]),
       ...(isOffered &&
         at === 0 && { action: { label: "Review the prune…", request: { kind: "confirm-prune", digest } } }),
     };
@@ -195,7 +202,9 @@ const UNAPPLIED: Readonly<Record<string, string>> = {
   waiting: "is waiting",
 };
 
-function unappliedObjects({ addon, own }: CauseInput): readonly Cause[] {
+function unappliedObjects(input: CauseInput): readonly Cause[] {
+  const { addon, own } = input;
+  const held = new Set(own.held.changes?.map(({ object }) => refKey(object)));
   return own.objects.flatMap(({ object, state, message, since, file, line, after = addon.name }): readonly Cause[] => {
     if (UNAPPLIED[state] === undefined) return [];
     const title = `${describeRef(object)} ${UNAPPLIED[state]}`;
@@ -204,19 +213,14 @@ function unappliedObjects({ addon, own }: CauseInput): readonly Cause[] {
       remedy: `Keelson prunes it when the change of ${after} is applied. Fix that first.`,
       awaited: [after],
     };
-    return [
-      { kind: "object", title, detail: message, key: refKey(object), ...place, ...(since && { since }), ...wait },
-    ];
+    const key = refKey(object);
+    const rejected = state === "failed" &&
+      !held.has(key) && { commands: commandsOf(input, commandsForRejected(addon.name)) };
+    return [{ kind: "object", title, detail: message, key, ...place, ...(since && { since }), ...wait, ...rejected }];
   });
 }
 
-/** Builds a `keelson` command for this add-on, quoted so that it can be pasted into a POSIX shell. */
-function command(
-  { addon, own: { set } }: CauseInput,
-  purpose: string,
-  ...words: readonly string[]
-): NonNullable<Cause["commands"]>[number] {
-  const all = ["keelson", ...words, addon.name, ...(set === "" ? [] : ["--set", set])];
-  const quoted = all.map((word) => (/^[\w./:@-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`));
-  return { purpose, command: quoted.join(" ") };
+function commandsOf({ own }: CauseInput, commands: readonly NextCommand[]): NonNullable<Cause["commands"]> {
+  const reader = { ...readerOf(own, own.path), set: own.set };
+  return commands.map((each) => ({ purpose: each.purpose, command: commandLine(each, reader) }));
 }

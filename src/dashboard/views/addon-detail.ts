@@ -1,3 +1,4 @@
+import { OBJECT_STATES } from "../../appearance/index.ts";
 import type { AddonDetails, AddonStatus, AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { workloadResource } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
@@ -5,7 +6,6 @@ import { type FieldPath, formatPath, isJsonObject, type ObjectRef, refKey } from
 import { statusOfAddon } from "../../operations/index.ts";
 import type { AddonDetail, DependencyNode, SourceView } from "../api/addon-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
-import { OBJECT_STATES } from "../api/state-types.ts";
 import { addonsOf } from "./addons.ts";
 import { holdOf } from "./control.ts";
 import { heldOf } from "./overview.ts";

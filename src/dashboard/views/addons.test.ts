@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { appearanceOfAddon } from "../../appearance/index.ts";
 import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
-import { appearanceOfAddon } from "../api/states.ts";
 import { graphOf } from "./addon-detail.ts";
 import { addonsOf, summaryOf } from "./addons.ts";
 
@@ -69,6 +69,33 @@ it.each([
   const [dns] = addonsOf(inputOf({ addons: [addon("dns", { state: "progressing" })], objects }));
 
   expect(dns?.causes.map((cause) => cause.awaited)).toEqual([awaited]);
+});
+
+it("suggests commands for an object that the API server rejects", () => {
+  const object = { group: "", kind: "ConfigMap", namespace: "default", name: "a" };
+  const objects = [{ addon: "dns", object, state: "failed", message: "Invalid: data" }];
+
+  const [dns] = addonsOf(inputOf({ addons: [addon("dns", { state: "failed" })], objects }));
+
+  expect(dns?.causes[0]?.commands?.map(({ command }) => command)).toEqual([
+    "keelson plan /addons dns",
+    "keelson retry dns",
+  ]);
+});
+
+it("shows any reason with the title and the commands that the status has for it", () => {
+  const next = [{ purpose: "To see why", args: ["status", "cni"] }];
+  const dns = addon("dns", {
+    state: "progressing",
+    stage: "waiting",
+    title: "It waits",
+    message: "for a reason",
+    next,
+  });
+
+  expect(addonsOf(inputOf({ addons: [dns] }))[0]?.causes).toMatchObject([
+    { title: "It waits", detail: "for a reason", commands: [{ command: "keelson status cni" }] },
+  ]);
 });
 
 describe("a folder of manifests", () => {

@@ -1,5 +1,8 @@
 // Converts the add-ons in a status report to their UI views. States are copied from the report, so they match `keelson
 // status`.
+
+import type { ObjectState, ReadinessView } from "../../appearance/index.ts";
+import { appearanceOfAddon, describeChart } from "../../appearance/index.ts";
 import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../controllers/addon/index.ts";
 import { byUrgency } from "../../controllers/addon/index.ts";
 import { compareText } from "../../object/index.ts";
@@ -8,8 +11,6 @@ import type { Addon, AddonFile, Cause, ProblemView } from "../api/addon-types.ts
 import type { PauseView } from "../api/control-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
 import type { AddonGroup, AddonsSummary } from "../api/overview-types.ts";
-import type { ObjectState, ReadinessView } from "../api/state-types.ts";
-import { appearanceOfAddon, describeChart } from "../api/states.ts";
 import { causesOf } from "./addon-causes.ts";
 import { controlOf } from "./control.ts";
 import { shortText } from "./texts.ts";

@@ -1,3 +1,4 @@
+import { OBJECT_STATES, type ObjectState, type PhaseView } from "../../appearance/index.ts";
 import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { explainRemovals, type HeldItem, workloadResource } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
@@ -5,7 +6,6 @@ import { confirmationsOf } from "../../operations/index.ts";
 import type { HeldList, RemovalReasonView } from "../api/held-types.ts";
 import type { ObjectRowView, TimelineEntry } from "../api/object-types.ts";
 import type { AttentionRow, ClusterName, Counts, LeaderView, Overview } from "../api/overview-types.ts";
-import { OBJECT_STATES, type ObjectState, type PhaseView } from "../api/state-types.ts";
 import { problemsOf, summaryOf } from "./addons.ts";
 import type { ControlView } from "./control.ts";
 import { holdOf } from "./control.ts";

@@ -1,3 +1,4 @@
+import type { ObjectState } from "../../appearance/index.ts";
 import { adviceOn, failureText } from "../../controllers/addon/index.ts";
 import {
   type DesiredObject,
@@ -12,7 +13,6 @@ import {
 import { addonOf } from "../../manifest/index.ts";
 import { type ObjectRef, parseRefKey } from "../../object/index.ts";
 import type { ObjectName, ObjectRowView } from "../api/object-types.ts";
-import type { ObjectState } from "../api/state-types.ts";
 import { shortText } from "./texts.ts";
 
 /** Returns who paused an object and why, or undefined if it is not paused. */

@@ -1,3 +1,4 @@
+import type { PhaseView } from "../../appearance/index.ts";
 import { type Clock, withTimeout } from "../../async/index.ts";
 import type { AddonObserver, AddonView, StatusReport } from "../../controllers/addon/index.ts";
 import { addonIdentity } from "../../controllers/addon/index.ts";
@@ -12,7 +13,6 @@ import type { ClusterName, Overview } from "../api/overview-types.ts";
 import type { KeptPods, WorkloadPods } from "../api/pod-types.ts";
 import type { DashboardListener, DashboardSource, Viewer } from "../api/ports.ts";
 import type { SriovStatus } from "../api/sriov-types.ts";
-import type { PhaseView } from "../api/state-types.ts";
 import { addonDetailOf, findHook } from "./addon-detail.ts";
 import { addonsOf } from "./addons.ts";
 import { type ControlView, controlOf, describePause, pauseOf } from "./control.ts";

@@ -13,6 +13,7 @@ import {
   problemReports,
   type SetParts,
   stagesOf,
+  unreportedIn,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
 import { type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
@@ -79,13 +80,14 @@ function lagging({ cycle }: SetParts): readonly ProblemReport[] {
 function unfinishedAddons(parts: SetParts, awaitsReadiness: boolean): readonly ProblemReport[] {
   const { cycle, packages } = parts;
   const stages = stagesOf(parts);
+  const unreported = new Map(unreportedIn(stages));
   return [...cycle.state.addons].flatMap(([name, { source, settings, attempt }]) => {
     const kind = cycle.choiceOf(name)?.reason.kind;
     const { reason = "waiting for its render", isBehind, isUnderWay: isWaiting } = stages.get(name) ?? {};
     const place = settings.folder === undefined ? NO_PLACE : { file: `${settings.folder}/${DESCRIPTOR_FILE}`, line: 0 };
     const error = packages.errorOf(name);
     if (source === undefined) return unfinishedRemoval(name, attempt, error);
-    if (kind === "conflict") return { ...place, message: `add-on ${name} is not applied: ${reason}` };
+    if (unreported.has(name)) return { ...place, message: `add-on ${name} is not applied: ${reason}` };
     const isPaused = kind === "paused" && awaitsReadiness && (isBehind === true || isWaiting === true);
     const isUnderWay = error === undefined && (kind === "rendering" || kind === "hooks" || kind === "taking-over");
     const message = packages.views.find((view) => view.name === name)?.message ?? reason;

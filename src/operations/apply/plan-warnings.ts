@@ -1,4 +1,4 @@
-import { type SetParts, stagesOf } from "../../controllers/addon/index.ts";
+import { type SetParts, stagesOf, unreportedIn } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import { isAllMaskedWarning } from "../../render/index.ts";
 import { isFromCrds } from "../../source/index.ts";
@@ -9,7 +9,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
 /**
  * Collects the warnings for a plan. They are about:
  * - upgrades that automatic rollback would not protect;
- * - versions that were rolled back before, or are in conflict with another add-on, and so are not applied;
+ * - versions that were rolled back before, or wait for a reason such as a conflict with another add-on, and so are not applied;
  * - other managers of the objects, and Helm releases that have returned;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops, or that come from a paused add-on;
@@ -39,6 +39,7 @@ export async function planWarnings(
     ...managed.map(([addon, message]) => ({ addon, message })),
     ...unprotected.flat(),
     ...ofWaitingVersions(parts),
+    ...ofRejectedVersions(parts),
     ...stuck.map(([addon, message]) => ({ addon, message })),
     ...ofPausedDrops(parts, names),
     ...ofPausedOwners(parts, steps),
@@ -64,17 +65,17 @@ function ofMaskedAddons({ cycle, keeper }: SetParts, steps: readonly StepReport[
 }
 
 function ofWaitingVersions(parts: SetParts): Warnings {
-  return [...stagesOf(parts)].flatMap(([addon, { reason }]) => {
-    const kind = parts.cycle.choiceOf(addon)?.reason.kind;
-    if (kind === "conflict") return { addon, message: `it is not applied: ${reason}` };
-    const isNew =
-      parts.keeper.stored.addons.get(addon)?.source?.digest !== parts.cycle.state.addons.get(addon)?.source?.digest;
-    return kind === "rejected" && isNew
-      ? {
-          addon,
-          message: `this version was rolled back before, so it is not applied: run keelson resume ${addon} to allow it`,
-        }
-      : [];
+  return unreportedIn(stagesOf(parts)).map(([addon, { title, detail = title }]) => ({
+    addon,
+    message: `it is not applied: ${detail}`,
+  }));
+}
+
+function ofRejectedVersions({ cycle, keeper }: SetParts): Warnings {
+  return [...cycle.state.addons].flatMap(([addon, { source }]) => {
+    const isNew = keeper.stored.addons.get(addon)?.source?.digest !== source?.digest;
+    const message = `this version was rolled back before, so it is not applied: run keelson resume ${addon} to allow it`;
+    return isNew && cycle.choiceOf(addon)?.reason.kind === "rejected" ? { addon, message } : [];
   });
 }
 

@@ -1,7 +1,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { appearanceOfAddon } from "../../../src/appearance/index.ts";
 import type { AddonDetail } from "../../../src/dashboard/api/addon-types.ts";
-import { appearanceOfAddon } from "../../../src/dashboard/api/states.ts";
 import { oneLine } from "../format.ts";
 import { Panel } from "../parts/panel.tsx";
 import type { Appearance } from "../parts/status.tsx";

@@ -1,9 +1,9 @@
 import type { JSX } from "preact";
+import { type Appearance, READINESS, STATES } from "../../../src/appearance/index.ts";
 import type { ObjectRowView, TimelineEntry } from "../../../src/dashboard/api/object-types.ts";
-import { type Appearance, READINESS, STATES } from "../../../src/dashboard/api/states.ts";
 import { Icon } from "./icon.tsx";
 
-export { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../../src/dashboard/api/states.ts";
+export { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../../src/appearance/index.ts";
 
 /** An object's single status label: its readiness if it is in sync, and otherwise its sync state. */
 export function appearanceOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "readiness">): Appearance {

@@ -35,7 +35,7 @@ export class EngineFeed {
   }
 
   /** Declares the view's objects, unless the engine has them. Resolves to whether it did. */
-  async declare(facts: DesiredFacts, cause: string | undefined): Promise<boolean> {
+  async declare(facts: DesiredFacts, causeOf: () => string | undefined): Promise<boolean> {
     const { view, engine, isPartial } = this.#ports;
     const { situation, offered, state } = view;
     const unsaved = [...facts.unsaved].map(([key, member]) => `${key} ${member?.digest}`);
@@ -68,7 +68,7 @@ export class EngineFeed {
         isMissing: false,
         isSourceEmpty: isEmptied(situation),
         reduced: offered.reduced,
-        cause,
+        cause: causeOf(),
         isCaused: (key) => view.control.setPin !== undefined || isInNewestRevision(state, this.keyOf(key)),
         releases,
       };

@@ -6,7 +6,7 @@ import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
 import { STATE_KEY } from "../config-maps/saved-state.ts";
 import { EMPTY_STATE, type State } from "../decide/index.ts";
 import { sourceNameIn } from "../desired/source-name.ts";
-import { type Damage, HEAD_KEY, type StateStore } from "../store/index.ts";
+import { type Damage, HEAD_KEY, type StateStore, WHOLE_STATE } from "../store/index.ts";
 import { describeDamage, describeLostVersions } from "./damage.ts";
 import { writeErrorOf } from "./write-failure.ts";
 
@@ -138,9 +138,10 @@ export class StateKeeper {
     const why = messageOf(error);
     this.#set(EMPTY_STATE);
     this.isLoaded = false;
-    this.readError = why.includes("the state cannot be read")
-      ? why
-      : `the state in ${SYSTEM_NAMESPACE} cannot be read: ${why}`;
+    this.readError =
+      isKeelsonError(error) && error.object === WHOLE_STATE
+        ? why
+        : `the state in ${SYSTEM_NAMESPACE} cannot be read: ${why}`;
   }
 
   /** Stores the next state. After a `Conflict`, load it again. */

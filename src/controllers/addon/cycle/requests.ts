@@ -28,6 +28,13 @@ export function requestsOf(control: Control, now: number): Requests {
     pausedFiles: new Set(files),
     pausedObjects: new Set(targets.flatMap((target) => (target.kind === "object" ? refKey(target.ref) : []))),
     invalid: { has: (addon) => invalid.some((entry) => concerns(entry, addon)) },
+    invalidEntryOf: (addon) =>
+      (
+        invalid.find((entry) => isAbout(entry, { kind: "addon", addon })) ??
+        invalid.find((entry) => concerns(entry, addon))
+      )?.message,
+    noteOfPin: (addon) =>
+      control.pins?.find((pin) => pin.addon === addon && pin.rejected === undefined) ?? control.setPin,
     allowed: control.allowed ?? NONE,
     refresh: new Map(refreshes),
     confirmed: NONE,

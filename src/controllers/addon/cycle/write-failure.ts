@@ -1,7 +1,9 @@
 // Says in one sentence why the state cannot be stored, and what ends that. Pure.
+
 import { isKeelsonError, KeelsonError, messageOf } from "../../../errors/index.ts";
 import { refusalOf } from "../../../kube/index.ts";
 import { splitAdvice } from "../../../webhooks/index.ts";
+import { WHOLE_STATE } from "../store/index.ts";
 
 const OPENING = "the state cannot be stored, so packages and deletions wait";
 /** Each attempt names its Secrets differently, and a message that changes is logged and written to the status again. */
@@ -10,12 +12,12 @@ const PACK_SECRET = /(keelson-objects[^\s.]*)\.[0-9a-f]+\.\d+/g;
 /** The error to report for a failed write of the state. It has the same code, and `error` as its cause. */
 export function writeErrorOf(error: KeelsonError): KeelsonError {
   const message = `${OPENING}: ${causeAndRemedy(error)}`.replace(PACK_SECRET, "$1.*");
-  return new KeelsonError(error.code, message, { cause: error, disposition: error.disposition });
+  return new KeelsonError(error.code, message, { cause: error, object: WHOLE_STATE, disposition: error.disposition });
 }
 
 /** The message of an error. If a failed write of the state has caused it, only that is worth telling. */
 export function messageOfStep(error: unknown): string {
-  return (chainOf(error).find(({ message }) => message.startsWith(OPENING)) ?? { message: messageOf(error) }).message;
+  return (chainOf(error).find(({ object }) => object === WHOLE_STATE) ?? { message: messageOf(error) }).message;
 }
 
 function chainOf(error: unknown): readonly KeelsonError[] {
@@ -25,7 +27,7 @@ function chainOf(error: unknown): readonly KeelsonError[] {
 function causeAndRemedy(error: KeelsonError): string {
   const answer = chainOf(error).at(-1) ?? error;
   const refusal = refusalOf(answer);
-  const { object = "the state" } = answer;
+  const { object = WHOLE_STATE } = answer;
   // Without permission to create the namespace, the message already has the command that does.
   if (refusal === undefined || object.startsWith("Namespace ")) return error.message;
   switch (refusal.kind) {

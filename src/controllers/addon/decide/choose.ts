@@ -7,7 +7,7 @@ import { type Claim, conflictOf } from "./ownership.ts";
 import { formerOf } from "./rename.ts";
 import type { RenderRequest } from "./renders.ts";
 import { isRefused, restoredVersion } from "./rollback.ts";
-import { isFrozen, type Named, pinOf, type Situation } from "./situation.ts";
+import { isFrozen, type Named, named, type PinNote, pinOf, type Situation } from "./situation.ts";
 import type { Hook } from "./state.ts";
 import {
   type AddonName,
@@ -35,12 +35,39 @@ export interface Choice {
   readonly hook?: Hook | undefined;
 }
 
-/** `kind` says what a user can do, if anything. */
+/** A reason has the facts that its readers need. `explain` puts each one into words. */
 export type Reason =
-  | { readonly kind: "paused" | "invalid-request" | "pinned" | "pin-expired" | "pin-refused" | "error" | "rejected" }
-  | { readonly kind: "dependency" | "lagging" | "rendering" | "taking-over" | "hooks" }
-  | { readonly kind: "unmanaged" | "current" }
-  | { readonly kind: "conflict"; readonly key: ObjectKey; readonly owner: AddonName };
+  /** `entry` names the invalid control entry and its error. */
+  | { readonly kind: "invalid-request"; readonly entry: string | undefined }
+  | {
+      readonly kind: "paused";
+      readonly pin?: PinFacts;
+      /** The pinned version became active before the pause. */
+      readonly isPinActive?: boolean;
+      /** Set if the pause delays nothing: why the add-on would be where it is without it. */
+      readonly otherwise?: Reason;
+    }
+  | { readonly kind: "pinned"; readonly pin: PinFacts }
+  | { readonly kind: "pin-expired"; readonly pin: PinFacts }
+  | { readonly kind: "pin-refused"; readonly pin: PinFacts }
+  | { readonly kind: "error"; readonly error: string }
+  /** `revision` has the version that runs in place of the rejected one. */
+  | { readonly kind: "rejected"; readonly revision: number }
+  | { readonly kind: "dependency"; readonly after: readonly AddonName[] }
+  /** `keptBy` is set if a user's request keeps the owner at its version. */
+  | { readonly kind: "conflict"; readonly key: ObjectKey; readonly owner: AddonName; readonly keptBy?: Reason }
+  | { readonly kind: "lagging" }
+  | { readonly kind: "rendering" }
+  | { readonly kind: "taking-over" }
+  | { readonly kind: "hooks" }
+  | { readonly kind: "unmanaged" }
+  | { readonly kind: "current" };
+
+/** A user's pin. `addon` is absent if the whole set is pinned. */
+export interface PinFacts extends PinNote {
+  readonly addon?: AddonName;
+  readonly revision: number;
+}
 
 type Row<T> = (situation: Situation, subject: T) => Choice | undefined;
 
@@ -85,28 +112,50 @@ function firstOf<T>(rows: readonly Row<T>[], situation: Situation, subject: T): 
   return undefined;
 }
 
-function whileFrozen(situation: Situation, { name }: Named): Choice | undefined {
-  if (!isFrozen(situation, name)) return undefined;
-  return { reason: { kind: situation.requests.invalid.has(name) ? "invalid-request" : "paused" } };
+function whileFrozen(situation: Situation, subject: Named): Choice | undefined {
+  return isFrozen(situation, subject.name) ? { reason: whyFrozen(situation, subject) } : undefined;
+}
+
+function whyFrozen(situation: Situation, subject: Named): Reason {
+  const { name, addon } = subject;
+  const { invalid, invalidEntryOf } = situation.requests;
+  if (invalid.has(name)) return { kind: "invalid-request", entry: invalidEntryOf?.(name) };
+  const pin = pinOf(situation, name);
+  if (pin !== undefined)
+    return { kind: "paused", pin: pinFacts(situation, name, pin), isPinActive: addon.history.at(-1)?.restores === pin };
+  if (isRejected(situation, subject)) return { kind: "paused", otherwise: whyRejected(subject) };
+  if (isActive(addon, wantedOf(situation, subject)) && !owesHooks(addon, activeOf(addon), "post"))
+    return { kind: "paused", otherwise: { kind: addon.settings.mode === "Unmanaged" ? "unmanaged" : "current" } };
+  const failed = withError(situation, subject);
+  return { kind: "paused", ...(failed && { otherwise: failed.reason }) };
 }
 
 function whilePinned(situation: Situation, subject: Named): Choice | undefined {
   const pin = pinOf(situation, subject.name);
   if (pin === undefined) return undefined;
+  const reason = whyPinned(situation, subject, pin);
   const entry = entryAt(subject.addon, pin);
+  if (reason.kind !== "pinned" || entry === undefined) return { reason };
+  const version = restoredVersion(situation, entry.version, "pin");
+  return { reason, activation: activationOf(situation, { ...subject, version, cause: "pin" }, pin) };
+}
+
+function whyPinned(situation: Situation, subject: Named, revision: number): Reason {
+  const pin = pinFacts(situation, subject.name, revision);
+  const entry = entryAt(subject.addon, revision);
   if (
     entry === undefined ||
-    pin > situation.state.revision ||
-    pin === subject.addon.expiredPin ||
+    revision > situation.state.revision ||
+    revision === subject.addon.expiredPin ||
     hasLostHistory(situation, subject)
   )
-    return { reason: { kind: "pin-expired" } };
-  if (isRefused(situation, entry, pin)) return { reason: { kind: "pin-refused" } };
-  const version = restoredVersion(situation, entry.version, "pin");
-  return {
-    reason: { kind: "pinned" },
-    activation: activationOf(situation, { ...subject, version, cause: "pin" }, pin),
-  };
+    return { kind: "pin-expired", pin };
+  return isRefused(situation, entry, revision) ? { kind: "pin-refused", pin } : { kind: "pinned", pin };
+}
+
+function pinFacts({ requests }: Situation, name: AddonName, revision: number): PinFacts {
+  const { by = "a user", reason } = requests.noteOfPin?.(name) ?? {};
+  return { ...(requests.pins.has(name) && { addon: name }), revision, by, reason };
 }
 
 /** Only a pin of the whole set can precede an add-on's first version. */
@@ -115,16 +164,22 @@ function hasLostHistory({ requests }: Situation, { name, addon }: Named): boolea
 }
 
 function withError(_: Situation, { addon: { source } }: Named): Choice | undefined {
-  return source?.error !== undefined && source.plain === undefined ? { reason: { kind: "error" } } : undefined;
+  if (source?.error === undefined || source.plain !== undefined) return undefined;
+  return { reason: { kind: "error", error: source.error } };
 }
 
 function whileRejected(situation: Situation, subject: Named): Choice | undefined {
   if (!isRejected(situation, subject)) return undefined;
-  if (subject.addon.history.length === 0) return renaming(situation, subject) ?? { reason: { kind: "rejected" } };
+  if (subject.addon.history.length === 0) return renaming(situation, subject) ?? { reason: whyRejected(subject) };
   // An object of the active version may have been paused or kept by another add-on when that version became active.
   const claim = { ...subject, version: activeOf(subject.addon), cause: "automatic" } as const;
   const canPlace = inheritedKeys(situation, claim).length === 0;
-  return { reason: { kind: "rejected" }, activation: canPlace ? activationOf(situation, claim) : undefined };
+  return { reason: whyRejected(subject), activation: canPlace ? activationOf(situation, claim) : undefined };
+}
+
+function whyRejected({ addon }: Named): Reason {
+  const { revision = 0, restores = revision } = addon.history.at(-1) ?? {};
+  return { kind: "rejected", revision: restores };
 }
 
 /** A rename does not end an automatic rollback: the new name continues with the version that runs. */
@@ -139,13 +194,14 @@ function renaming(situation: Situation, subject: Named): Choice | undefined {
     { ...subject, version: entry.version, cause: "automatic" },
     entry.restores,
   );
-  return { reason: { kind: "rejected" }, activation: activation && { ...activation, automatic: entry.automatic } };
+  return { reason: whyRejected(subject), activation: activation && { ...activation, automatic: entry.automatic } };
 }
 
 function afterDependencies(situation: Situation, subject: Named): Choice | undefined {
   const { addon } = subject;
   if (addon.source === undefined || isActive(addon, wantedOf(situation, subject))) return undefined;
-  return awaitsDependency(situation, awaitedBy(addon)) ? { reason: { kind: "dependency" } } : undefined;
+  const after = awaitedBy(addon);
+  return awaitsDependency(situation, after) ? { reason: { kind: "dependency", after } } : undefined;
 }
 
 /** What another tool has run becomes the first version, so that an upgrade can be rolled back to it. */
@@ -190,7 +246,13 @@ function canRender(situation: Situation, name: AddonName): boolean {
 
 function inConflict(situation: Situation, claim: Claim): Choice | undefined {
   const conflict = conflictOf(situation, claim);
-  return conflict && { reason: { kind: "conflict", ...conflict } };
+  if (conflict === undefined) return undefined;
+  const owner = named(situation.state, conflict.owner);
+  const pin = pinOf(situation, conflict.owner);
+  const keptBy =
+    owner &&
+    (whileFrozen(situation, owner)?.reason ?? (pin === undefined ? undefined : whyPinned(situation, owner, pin)));
+  return { reason: { kind: "conflict", ...conflict, ...(keptBy && { keptBy }) } };
 }
 
 function inheriting(situation: Situation, claim: Claim): Choice | undefined {

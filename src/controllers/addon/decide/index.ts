@@ -10,7 +10,7 @@
  */
 export { advance, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
-export { type Choice, choose, type Reason } from "./choose.ts";
+export { type Choice, choose, type PinFacts, type Reason } from "./choose.ts";
 export { Draft } from "./draft.ts";
 export { skipHooks } from "./hooks.ts";
 export {

@@ -42,12 +42,22 @@ export interface Requests {
   readonly pausedObjects: ReadonlySet<ObjectKey>;
   /** The add-ons that an invalid entry may concern. */
   readonly invalid: Pick<ReadonlySet<AddonName>, "has">;
+  /** The name and error of that entry. Only reasons carry it. */
+  readonly invalidEntryOf?: (name: AddonName) => string | undefined;
+  /** The author of the pin that applies to an add-on. Only reasons carry it. */
+  readonly noteOfPin?: (name: AddonName) => PinNote | undefined;
   /** The rejected contents that `keelson resume` has allowed. */
   readonly allowed: ReadonlySet<Digest>;
   /** The time of each add-on's last `keelson refresh`. */
   readonly refresh: ReadonlyMap<AddonName, number>;
   /** See `confirmationOf`. */
   readonly confirmed: Pick<ReadonlySet<string>, "has">;
+}
+
+/** Who has pinned a revision, and why. */
+export interface PinNote {
+  readonly by: string;
+  readonly reason: string | undefined;
 }
 
 /** What the leader's watches and timers know about the cluster. No method makes a request. */

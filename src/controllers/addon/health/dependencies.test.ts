@@ -89,7 +89,9 @@ it.each(ROWS)("a package waits for $name", async ({ row, choice, typo, after = "
       state,
       situation: { state, cluster },
       source: { packages: [], rules: { dependencies: [dependency] } },
-      choiceOf: (name: string) => ({ reason: { kind: name === "web" ? "dependency" : (choice ?? "current") } }),
+      choiceOf: (name: string) => ({
+        reason: { kind: name === "web" ? "dependency" : (choice ?? "current"), pin: { revision: 1, by: "alice" } },
+      }),
       control: {},
       rowOf: () => object,
     },

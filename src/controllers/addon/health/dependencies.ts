@@ -1,7 +1,6 @@
 import type { ObjectRow } from "../../../engine/index.ts";
 import { equalJson, type ObjectRef, parseRefKey } from "../../../object/index.ts";
 import type { SavedHealth } from "../config-maps/saved-health.ts";
-import { whyStuck } from "../cycle/why.ts";
 import {
   type Addon,
   activeOf,
@@ -11,10 +10,10 @@ import {
   isReady,
   type Member,
   named,
-  type Reason,
   runsItsFiles,
 } from "../decide/index.ts";
 import type { Dependency } from "../desired/rules.ts";
+import { explain } from "../explain/index.ts";
 import { AddonIndex, type DesiredRow, delayedIn, gatedIn, packageOf, rowsOf, type Unready } from "./addon-rows.ts";
 import { mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import type { HealthPorts } from "./ports.ts";
@@ -53,13 +52,6 @@ type Wait = Waiter & { readonly why: Unready };
 const NODES_EVERY_MS = 15_000;
 
 const UNSETTLED: Unready = { reason: "the directory has only just changed", isTemporary: true };
-
-/** What an add-on is doing, by the reason of its choice, if that ends without a user's action. */
-const UNDER_WAY: Readonly<Partial<Record<Reason["kind"], string>>> = {
-  rendering: "being rendered",
-  "taking-over": "being taken over",
-  hooks: "running its hooks",
-};
 
 /** Explains the waits for `keelson.dev/after`, and polls the nodes whose loss can end them. The core decides what waits. */
 export class Dependencies {
@@ -171,13 +163,16 @@ export class Dependencies {
     if (subject?.addon.source === undefined) return because("declares no object");
     if (state === "failed") return because(`has failed: ${message}`);
     if (subject.addon.source.error !== undefined) return because("has an error or an empty file");
-    const { kind = "current" } = view.choiceOf(name)?.reason ?? {};
-    if (kind === "dependency" || delayedIn(view, name).length > 0) return because("waits for its own dependencies");
-    if (UNDER_WAY[kind] !== undefined) return because(`is ${message ?? UNDER_WAY[kind]}`, true);
-    const [rows, stuck] = [rowsOf(view, name), whyStuck(view, name)];
+    const reason = view.choiceOf(name)?.reason ?? { kind: "current" };
+    if (reason.kind === "dependency" || delayedIn(view, name).length > 0)
+      return because("waits for its own dependencies");
+    const { stage, detail, clause = detail, ends } = explain(reason, { name, progress: message });
     // A pause is no obstacle to an add-on that runs its files already.
-    if (stuck !== undefined && !(kind === "paused" && runsItsFiles(view.situation, subject)))
-      return because(`is ${stuck}`);
+    const isNoObstacle =
+      stage === "current" || stage === "unmanaged" || (stage === "paused" && runsItsFiles(view.situation, subject));
+    if (!isNoObstacle)
+      return because(stage === "failed" ? `has failed: ${detail}` : `is ${clause}`, ends !== "by-user");
+    const rows = rowsOf(view, name);
     return unreadyIn(rows) ?? because(rows.some(hasDrifted) ? "has drifted" : "is not applied yet", true);
   }
 

@@ -1,4 +1,5 @@
 // What the state says about a package in this node's files. Does no I/O.
+
 import { UNTIL_PACKAGE_PROCEEDS } from "../../../engine/index.ts";
 import type { HookRun, Render } from "../../../history/index.ts";
 import type { ManifestObject, Problem } from "../../../manifest/index.ts";
@@ -27,6 +28,7 @@ import {
   type Render as Stored,
 } from "../decide/index.ts";
 import type { PackageView } from "../desired/package-view.ts";
+import { explain } from "../explain/index.ts";
 import { eventOf } from "../store/rendered.ts";
 import { describeHook, hooksOf, isDeleteHook, isTakeOver, runOf } from "./hooks.ts";
 import { describeProblem, type ResolvedPackage } from "./package-files.ts";
@@ -162,12 +164,13 @@ function problemsOf(facts: PackageFacts): readonly Problem[] {
   ];
 }
 
-/** The status words the reasons of the life cycle itself. */
+/** Says only what the package knows. The reasons of the life cycle are explained by the status. */
 function progressOf(facts: PackageFacts): Progress {
   const { ports, name, addon, isBeingWritten } = facts;
-  const [fitting, reason] = [fittingRender(facts), ports.view.choiceOf(name)?.reason.kind];
+  const fitting = fittingRender(facts);
+  const { stage } = explain(ports.view.choiceOf(name)?.reason ?? { kind: "current" }, { name });
   const isActive = fitting !== undefined && fitting === activeRender(addon);
-  if (reason === "rejected" || reason === "dependency" || (reason === "paused" && !isActive))
+  if (stage === "rolled-back" || stage === "waiting" || (stage === "paused" && !isActive))
     return { state: "progressing" };
   const override = fitting === undefined && !isPinned(facts) ? ports.invalidOverrideOf(name) : undefined;
   if (override !== undefined) return { state: "progressing", message: `waiting for a fix of ${override}` };

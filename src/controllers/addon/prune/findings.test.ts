@@ -124,7 +124,8 @@ it("lets no user confirm an object that is in no inventory while an add-on is un
 });
 
 it("offers a confirmation once a prune has waited five minutes for a dependency", () => {
-  const at = (afterMs: number) => findingsWith({ other: edited(5), reason: { kind: "dependency" }, afterMs })[0];
+  const at = (afterMs: number) =>
+    findingsWith({ other: edited(5), reason: { kind: "dependency", after: ["cni"] }, afterMs })[0];
 
   expect([at(299_000)?.isStuck, at(301_000)?.isStuck]).toEqual([undefined, true]);
 });

@@ -1,8 +1,8 @@
 // Says why an add-on does not run its files.
 import type { ObjectRow } from "../../../engine/index.ts";
 import { describeRef, parseRefKey } from "../../../object/index.ts";
-import { whyStuck } from "../cycle/why.ts";
-import { activeOf, type Member, memberOf, type Named, type Reason } from "../decide/index.ts";
+import { activeOf, type Member, memberOf, type Named } from "../decide/index.ts";
+import { type Explanation, explain } from "../explain/index.ts";
 import type { RemovalsPorts } from "./ports.ts";
 
 /** One thing that an add-on has yet to do. */
@@ -20,18 +20,19 @@ export function obstaclesOf(ports: RemovalsPorts, subject: Named, isKnown: boole
   const { view } = ports;
   const reason = view.choiceOf(subject.name)?.reason ?? { kind: "current" };
   const title = `${isPackage(subject) ? "package" : "add-on"} ${subject.name}`;
-  const stuck = isKnown && reason.kind === "pinned" ? undefined : whyStuck(view, subject.name);
-  if (stuck !== undefined) return [{ state: "failed", reason: `${title} is ${stuck}` }];
+  const explanation = explain(reason, subject);
+  const { stage, detail, clause = detail, ends } = explanation;
+  const isStuck = ends === "by-user" && stage !== "failed" && !(isKnown && stage === "pinned");
+  if (isStuck) return [{ state: "failed", reason: `${title} is ${clause}` }];
   if (view.situation.cluster.awaitsUnpause?.(subject.name) === true)
     return [
       { state: "failed", reason: `${title} is waiting for the end of a pause: see keelson status ${subject.name}` },
     ];
-  if (reason.kind === "dependency") return [{ state: "waiting", reason: `${title} waits for a dependency` }];
-  const isActive = reason.kind === "current" || reason.kind === "pinned" || reason.kind === "hooks";
-  const objects = isActive && subject.addon.next === undefined ? ofObjects(ports, subject) : [];
+  if (stage === "waiting") return [{ state: ends === "soon" ? "soon" : "waiting", reason: `${title} is ${clause}` }];
+  const isActive = stage === "current" || stage === "pinned";
+  const objects = (isActive || stage === "hooks") && subject.addon.next === undefined ? ofObjects(ports, subject) : [];
   if (objects.length > 0) return objects;
-  if (reason.kind === "current" || reason.kind === "pinned") return [{ state: "soon", reason: title }];
-  return [ofPackage(ports, subject, reason.kind)];
+  return [isActive ? { state: "soon", reason: title } : ofPackage(ports, subject, explanation)];
 }
 
 /** Whether the add-on's last valid files, or else its files with an error, are a package. */
@@ -39,12 +40,16 @@ function isPackage({ name, addon }: Named): boolean {
   return addon.settings.folder !== undefined || /^[^./]+$/.test(name);
 }
 
-function ofPackage({ packages, isPlan }: RemovalsPorts, { name, addon }: Named, kind: Reason["kind"]): Obstacle {
+function ofPackage(
+  { packages, isPlan }: RemovalsPorts,
+  { name, addon }: Named,
+  { stage, detail }: Explanation,
+): Obstacle {
   const shown = packages().views.find((each) => each.name === name);
-  const isHook = kind === "hooks";
+  const isHook = stage === "hooks";
   const failure =
     (shown?.state === "failed" ? shown.message : undefined) ??
-    addon.source?.error ??
+    (stage === "failed" ? detail : addon.source?.error) ??
     packages().errorOf(name) ??
     (isHook && addon.attempt?.status === "failed" ? addon.attempt.failure?.message : undefined);
   if (failure !== undefined) return { state: "failed", reason: `package ${name} failed: ${failure}` };

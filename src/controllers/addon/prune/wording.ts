@@ -2,7 +2,6 @@
 
 import { FIX_FIRST, type Finding, untilConfirmed, untilFixed, WAS_EMPTY } from "../../../engine/index.ts";
 import { parseRefKey } from "../../../object/index.ts";
-import { resumeCommand, userPinOf } from "../cycle/why.ts";
 import {
   activeOf,
   awaitedDeleteHooks,
@@ -13,6 +12,7 @@ import {
   type Survey,
   type Verdict,
 } from "../decide/index.ts";
+import { commandLine, resume } from "../explain/index.ts";
 import { hookNames } from "../packages/hooks.ts";
 import { cachedRender } from "../packages/stored-render.ts";
 import type { RemovalsPorts } from "./ports.ts";
@@ -104,11 +104,11 @@ export class Wording {
       case "invalid-request":
         return { message: "its entry in the control ConfigMap is invalid" };
       case "pinned-uninstall": {
-        const resume = resumeCommand(userPinOf(view.control, name));
+        const pin = view.situation.requests.pins.has(name) ? { addon: name } : {};
         return {
           message: `package ${name} is pinned, so it is not uninstalled`,
           isStuck: true,
-          until: `you run ${resume}`,
+          until: `you run ${commandLine(resume(pin))}`,
         };
       }
       case "unknown":

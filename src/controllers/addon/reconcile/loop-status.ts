@@ -3,8 +3,8 @@ import { overridesName } from "../../../history/index.ts";
 import { digestOf } from "../../../object/index.ts";
 import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import type { SetView } from "../cycle/view.ts";
-import { resumeCommand } from "../cycle/why.ts";
 import { hasAcceptedFiles } from "../decide/index.ts";
+import { commandLine, resume } from "../explain/index.ts";
 import { versionReport } from "../status/addon-versions.ts";
 import type { ChangeMemory } from "../status/change-memory.ts";
 import { pauseReport, pinReport, pinReports, refusalOf } from "../status/control-reports.ts";
@@ -28,6 +28,7 @@ export interface LoopStatusContext
   extends Pick<SetOptions, "set" | "instance" | "path" | "prune" | "rollbackAfterMs">,
     Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete"> {
   readonly leader?: LeaderReport | undefined;
+  readonly stages: Stages;
   readonly memory: ChangeMemory;
   readonly clock: Clock;
   /** The path of the journal. */
@@ -37,11 +38,12 @@ export interface LoopStatusContext
 /** The status of a set, as the daemon and `apply` write it. */
 export function loopStatus(
   parts: SetParts,
-  { leader, memory, clock, journal, ...context }: LoopStatusContext,
+  { leader, stages, memory, clock, journal, ...context }: LoopStatusContext,
 ): StatusReport {
   const { engine, pipeline, cycle, health } = parts;
   const { source, control } = cycle;
-  const [stages, { hold, pins = [] }, isAhead] = [stagesOf(parts), pinsOf(parts), isCatchingUp(cycle)];
+  const { hold, pins = [] } = pinsOf(parts);
+  const isAhead = isCatchingUp(cycle);
   const [lag, advice] = [lagOf(cycle), cycle.nodesAhead.length > 0 && parts.nodes?.adviceFor(cycle.nodesAhead)];
   const report = statusReport({
     ...context,
@@ -103,8 +105,14 @@ export function pinsOf({ cycle }: SetParts): Pick<StatusReport, "hold" | "pins">
 export function errorsOf(parts: SetParts, stages: Stages = stagesOf(parts)): readonly string[] {
   const { cycle, applySet, names, pipeline } = parts;
   const decided = [...stages.values()].flatMap(({ stage, reason }) => (stage === "control-error" && reason) || []);
+  const named = new Set(
+    [...stages].flatMap(([name, { stage }]) => {
+      const reason = stage === "control-error" ? cycle.choiceOf(name)?.reason : undefined;
+      return reason?.kind === "invalid-request" ? reason.entry : [];
+    }),
+  );
   const others = cycle.control.invalid
-    .filter(({ message }) => !decided.some((reason) => reason.includes(message)))
+    .filter(({ message }) => !named.has(message))
     .map(
       ({ message }) =>
         `the control entry ${message}: correct or remove it in ConfigMap ${SYSTEM_NAMESPACE}/${names.controlConfigMap}`,
@@ -132,7 +140,7 @@ function hiddenPackages({ cycle, packages }: SetParts): readonly string[] {
 function strayPins(view: SetView): readonly string[] {
   return (view.control.pins ?? []).flatMap((pin) =>
     view.isLoaded && pin.addon !== undefined && !view.state.addons.has(pin.addon)
-      ? `${refusalOf(view, pin, pin.addon)}: to remove the pin by ${pin.by}, run ${resumeCommand(pin)}`
+      ? `${refusalOf(view, pin, pin.addon)}: to remove the pin by ${pin.by}, run ${commandLine(resume(pin))}`
       : [],
   );
 }

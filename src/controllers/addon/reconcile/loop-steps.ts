@@ -1,7 +1,8 @@
 // One iteration of the loop: the life cycle's update, and the work that follows from it.
+
 import { isAborted, KeelsonError } from "../../../errors/index.ts";
 import type { Term } from "../../../runtime/index.ts";
-import { type Control, describeRollback } from "../config-maps/control.ts";
+import type { Control } from "../config-maps/control.ts";
 import { readOwn } from "../config-maps/own-config-map.ts";
 import { logPinChange, pinChanges, withAutomaticPins } from "../control/pin-changes.ts";
 import { suspendedBy, writeHoldsOf } from "../control/write-holds.ts";
@@ -16,7 +17,8 @@ import {
   type Task,
   tasksOf,
 } from "../decide/index.ts";
-import { withNotes } from "../revisions/index.ts";
+import { explain } from "../explain/index.ts";
+import { requestedCause, withNotes } from "../revisions/index.ts";
 import { type Entry, pinEntry } from "./journal-entries.ts";
 import type { SetParts } from "./parts.ts";
 import type { SetOptions, SetPorts } from "./set-options.ts";
@@ -199,7 +201,9 @@ export class LoopSteps {
     this.#isWritingUnsaved = [...unsaved.values()].some((member) => member !== undefined);
     // A suspension that the new state begins must be active before its objects are.
     this.#suspend(true);
-    const isNew = await feed.declare({ unsaved, withheld: packages.withheld }, this.#cause);
+    const isNew = await feed.declare({ unsaved, withheld: packages.withheld }, () =>
+      requestedCause(cycle.state, cycle.control),
+    );
     this.#suspend();
     if (!isNew && before === cycle.state) return;
     // The state decides about prunes too, even if it has the same objects.
@@ -208,14 +212,6 @@ export class LoopSteps {
     // A package reads the values that the set declares from the engine.
     await pipeline.update();
     this.#context.onDeclared();
-  }
-
-  /** The rollback or resume that the newest revision carries out. */
-  get #cause(): string | undefined {
-    const { state, control } = this.#parts.cycle;
-    if (control.setPin !== undefined) return describeRollback(control.setPin);
-    const cause = state.notes.get(state.revision)?.cause;
-    return cause !== undefined && /^(?:automatic )?(?:rollback|resume)/.test(cause) ? cause : undefined;
   }
 
   #suspend(isAdding = false): void {
@@ -240,10 +236,11 @@ export class LoopSteps {
     const [before, pins] = [this.#pins, withAutomaticPins(cycle.control, cycle.situation)];
     this.#pins = pins;
     const refused = (pins.pins ?? []).flatMap((pin) => {
-      const kind = cycle.choiceOf(pin.addon ?? "")?.reason.kind;
-      if (kind !== "pin-expired" && kind !== "pin-refused") return [];
-      const why = kind === "pin-expired" ? "is not stored" : "would replace a generated value";
-      return { kind: "refused", pin, error: new KeelsonError("Refused", `revision ${pin.revision} ${why}`) } as const;
+      const name = pin.addon ?? "";
+      const { refusal } = explain(cycle.choiceOf(name)?.reason ?? { kind: "current" }, { name });
+      return refusal === undefined
+        ? []
+        : ({ kind: "refused", pin, error: new KeelsonError("Refused", refusal) } as const);
     });
     const idOf = ({ pin }: (typeof refused)[number]): string => `${pin.addon} ${pin.at}`;
     const changes = [

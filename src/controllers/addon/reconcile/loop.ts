@@ -14,6 +14,7 @@ import type { AddonSnapshot } from "../desired/pipeline.ts";
 import { finishConversion } from "../migration/index.ts";
 import { ChangeMemory } from "../status/change-memory.ts";
 import { lagOf } from "../status/source-state.ts";
+import { type Stages, stagesOf } from "../status/stages.ts";
 import type { StatusInput } from "../status/status.ts";
 import type { LeaderReport, StatusReport } from "../status/status-reports.ts";
 import { StatusWriter } from "../status/status-writer.ts";
@@ -34,6 +35,8 @@ export interface LoopListener {
   onRollback?(addon: string, cause: string): void;
   /** Called with the engine's status whenever a report is computed from it. */
   onEngineStatus?(status: EngineStatus): void;
+  /** Called with the stages of the add-ons whenever a report is computed from them. */
+  onStages?(stages: Stages): void;
   /** Called just before a report is written. */
   onReport?(report: StatusReport): void;
 }
@@ -340,10 +343,13 @@ export class AddonLoop {
     this.parts.confirmations.follow();
     const engine = this.parts.engine.status();
     this.#options.listener.onEngineStatus?.(engine);
+    const stages = stagesOf(this.parts);
+    this.#options.listener.onStages?.(stages);
     return loopStatus(this.parts, {
       ...this.#options,
       ...options,
       engine,
+      stages,
       memory: this.#memory,
       journal: this.#ports.journal?.state.path,
       clock: this.#ports.clock,

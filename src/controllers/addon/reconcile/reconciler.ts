@@ -259,6 +259,7 @@ export class AddonController {
       onDeclared: (remarks) => reporter.onDeclared(remarks),
       onRollback: (addon, cause) => reporter.onRollback(addon, cause),
       onEngineStatus: (status) => reporter.onEngineStatus(status),
+      onStages: (stages) => reporter.onStages(stages),
       onReport: (report) => observer?.onReport(report),
     };
   }

@@ -7,5 +7,5 @@
 
 export { changeOf, ownCause } from "./causes.ts";
 export { limitsOf } from "./listed.ts";
-export { type NoteContext, withNotes } from "./notes.ts";
+export { type NoteContext, requestedCause, withNotes } from "./notes.ts";
 export { Revisions, whyIncomplete } from "./revisions.ts";

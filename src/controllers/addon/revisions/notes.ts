@@ -61,16 +61,28 @@ export function withNotes(before: State, after: State, context: NoteContext): St
   return { ...after, notes: known === undefined ? withoutExpired({ ...after, notes }, context) : notes };
 }
 
+/** The rollback or resume that the newest revision carries out. Undefined if the files have changed a part of it. */
+export function requestedCause(state: State, control: Control): string | undefined {
+  if (control.setPin !== undefined) return describeRollback(control.setPin);
+  const activated = activatedIn(state);
+  const isRequested = activated.length > 0 && activated.every((each) => requestOf(each, state, control) !== undefined);
+  return isRequested ? state.notes.get(state.revision)?.cause : undefined;
+}
+
+function activatedIn({ addons, revision }: State): readonly Activated[] {
+  return [...addons].flatMap(([name, addon]) => {
+    const entry = addon.history.at(-1);
+    return entry?.revision === revision ? { name, addon, entry } : [];
+  });
+}
+
 function withActivations(
   known: RevisionNote | undefined,
   [before, after]: readonly [State, State],
   context: NoteContext,
 ): RevisionNote | undefined {
   if (known !== undefined && before.addons === after.addons) return known;
-  const activated = [...after.addons].flatMap(([name, addon]) => {
-    const entry = addon.history.at(-1);
-    return entry?.revision === after.revision ? { name, addon, entry } : [];
-  });
+  const activated = activatedIn(after);
   const hasJoined = ({ name }: Activated): boolean =>
     before.addons.get(name)?.history.at(-1)?.revision !== after.revision;
   if (after.revision === 0 || (known !== undefined && !activated.some(hasJoined))) return known;

@@ -3,6 +3,7 @@
 import { namedTarget, type Pause, type Pin } from "../config-maps/control.ts";
 import type { SetView } from "../cycle/view.ts";
 import { isRejected, named, pinOf, type Situation, wantedContent } from "../decide/index.ts";
+import { explain } from "../explain/index.ts";
 import type { PauseReport, PinReport, StatusReport } from "./status-reports.ts";
 import { waitingReport } from "./waiting.ts";
 
@@ -35,12 +36,10 @@ export function automaticPins(situation: Situation): readonly Pin[] {
 
 /** Why a pin has no effect on an add-on. Undefined if it has. */
 export function refusalOf(view: SetView, { revision }: Pin, addon: string): string | undefined {
-  const kind = view.choiceOf(addon)?.reason.kind;
-  if (kind === undefined) return `revision ${revision} has no add-on ${addon}`;
-  if (kind === "pin-expired") return `revision ${revision} is not stored`;
-  return kind === "pin-refused"
-    ? `it would replace a generated value of ${addon}, such as a password, by one that the live object has never had`
-    : undefined;
+  const reason = view.choiceOf(addon)?.reason;
+  return reason === undefined
+    ? `revision ${revision} has no add-on ${addon}`
+    : explain(reason, { name: addon }).refusal;
 }
 
 /** The pins of the set and of single add-ons, with the changes that wait for their end. */

@@ -32,12 +32,12 @@ export {
   isData,
   sizeOf,
 } from "./held-explanation.ts";
+export { commandsForRejected, nextCommandsOf, readerOf } from "./next-commands.ts";
 export { pausedChangesOf } from "./paused-changes.ts";
 export { prunePolicyFrom } from "./prune-settings.ts";
 export { readReverted } from "./reverted-store.ts";
 export { lagOf } from "./source-state.ts";
-export type { Stage } from "./stage-names.ts";
-export { stagesOf } from "./stages.ts";
+export { stagesOf, unreportedIn } from "./stages.ts";
 export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
 export { byUrgency } from "./status-files.ts";
 export { type OverridesReport, overridesReport } from "./status-overrides.ts";

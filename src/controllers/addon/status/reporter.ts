@@ -14,9 +14,11 @@ import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRe
 import { type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { adviceForKnownManager, adviceOn } from "../desired/contested.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
+import { commandLine } from "../explain/index.ts";
 import { failureText } from "../health/failure-text.ts";
 import { explainRemoval } from "./held-explanation.ts";
 import { pausedMessage, placeOf, sourceMessages } from "./log-messages.ts";
+import { type Stages, unreportedIn } from "./stages.ts";
 import type { AddonObserver } from "./view.ts";
 
 /** The destinations that a reporter writes to. */
@@ -182,6 +184,22 @@ export class AddonReporter implements EngineListener {
   onEngineStatus({ kept, paused }: EngineStatus): void {
     this.#holds(kept);
     this.#paused(paused);
+  }
+
+  /** Logs why an add-on's files are not applied, and records an Event, unless the reason has a message of its own. */
+  onStages(stages: Stages): void {
+    const keys = new Set<string>();
+    for (const [addon, { detail, title, ends, next }] of unreportedIn(stages)) {
+      const key = `stage ${addon}`;
+      keys.add(key);
+      const commands = next.map((command) => `. ${command.purpose}: ${commandLine(command)}`);
+      const reason = `${detail ?? title}${commands.join("")}`;
+      const level = ends === "by-user" ? "warn" : "info";
+      const message = "Add-on {addon} is not applied: {reason}";
+      if (this.#options.changeLog.report({ key, level, message, fields: { addon, reason } }))
+        this.#sourceEvent("NotApplied", `Add-on ${addon} is not applied: ${reason}`);
+    }
+    this.#clearExcept("stages", keys);
   }
 
   /** Logs each deletion that needs confirmation. Logs it again only if its reason changes or it becomes blocked again. */

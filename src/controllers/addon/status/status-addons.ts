@@ -118,16 +118,18 @@ function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<
 /** Which version of an add-on is active, and why. */
 function stageReport(
   name: string,
-  { stage, reason, isBlocked, revision, renamedTo }: AddonStage,
+  { stage, reason, explanation, isBlocked, revision, renamedTo }: AddonStage,
   input: AddonsInput,
-): Pick<AddonStatus, "stage" | "message" | "pending" | "blocked" | "revision" | "renamedTo"> {
+): Pick<AddonStatus, "stage" | "title" | "message" | "next" | "pending" | "blocked" | "revision" | "renamedTo"> {
   // Check whether the add-on waits for a dependency or has an unhealthy upgrade, even if the source's version is already
   // active. Individual objects may still be waiting, and the upgrade may not be healthy yet.
   const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
   const message = wait ?? describeUpgrade(name, input) ?? reason;
   return {
     stage: wait === undefined ? stage : "waiting",
+    ...(explanation && { title: explanation.title }),
     ...(message !== undefined && { message }),
+    ...(explanation?.next.length ? { next: explanation.next } : {}),
     ...((isBlocked || input.delayed?.has(name) === true) && { pending: true }),
     ...(isBlocked && { blocked: true }),
     ...(revision !== undefined && { revision }),

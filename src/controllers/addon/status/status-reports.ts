@@ -3,11 +3,11 @@ import type { Artifact } from "../../../manifest/index.ts";
 import type { ObjectRef } from "../../../object/index.ts";
 import type { ChartVersion } from "../../../render/index.ts";
 import type { Addon } from "../config-maps/addon.ts";
+import type { NextCommand, Stage } from "../explain/index.ts";
 import type { DependencyReport } from "../health/dependencies.ts";
 import type { UpgradeReport } from "../health/upgrade-facts.ts";
 import type { HeldReport } from "./held-reports.ts";
 import type { PruneSettingsReport } from "./prune-settings.ts";
-import type { Stage } from "./stage-names.ts";
 import type { OverridesReport } from "./status-overrides.ts";
 import type { SourceReport } from "./status-sources.ts";
 import type { WebhooksReport } from "./webhook-report.ts";
@@ -121,6 +121,8 @@ export interface StatusObject extends Place {
   readonly retry?: string;
   /** The add-on whose change has to be applied before this object is pruned. */
   readonly after?: string;
+  /** For an omitted object: what is probably wrong with it, such as a mistyped label. */
+  readonly hint?: string;
 }
 
 /** A write to an object. */
@@ -200,6 +202,10 @@ export interface AddonStatus extends Addon {
   readonly stage?: Stage;
   /** The reason for `stage`: an error, a pinned revision, or what the add-on is waiting for. */
   readonly message?: string;
+  /** A heading for that reason. */
+  readonly title?: string;
+  /** The commands that lead on from it. */
+  readonly next?: readonly NextCommand[];
   /** The source has another version of the add-on, which is not applied because it is waiting or has failed. */
   readonly pending?: true;
   /** The whole `pending` version is waiting or has failed, not only some of its objects. */

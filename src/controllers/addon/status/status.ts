@@ -283,7 +283,15 @@ function* omittedObjects(addons: DesiredAddons | undefined): Iterable<StatusObje
     const group = slash < 0 ? "" : apiVersion.slice(0, slash);
     const place = `${origin.file}:${origin.line}`;
     const message = `${place}: skipped: ${hint ?? UNLABELLED_ADVICE}`;
-    yield { object: { group, kind, namespace, name }, state: "omitted", message, ...origin, addon: addonOf(manifest) };
+    const object = { group, kind, namespace, name };
+    yield {
+      object,
+      state: "omitted",
+      message,
+      ...(hint !== undefined && { hint }),
+      ...origin,
+      addon: addonOf(manifest),
+    };
   }
 }
 

@@ -10,4 +10,4 @@ export { memberFor } from "./members.ts";
 export { keysOfMembers } from "./references.ts";
 export type { Damage, Salvage } from "./salvage.ts";
 export { loadSecretObjects, maskedObjects, secretManifests, secretObjects } from "./secrets.ts";
-export { HEAD_KEY, StateStore } from "./state-store.ts";
+export { HEAD_KEY, StateStore, WHOLE_STATE } from "./state-store.ts";

@@ -16,6 +16,9 @@ import { Leftovers, SWEEPS_ANNOTATION, sweepsOf } from "./leftovers.ts";
 import { keysIn, withoutLost } from "./references.ts";
 import { type Salvage, salvage } from "./salvage.ts";
 
+/** The `object` of the errors that already say that the state cannot be read or stored, and what to do. */
+export const WHOLE_STATE = "the state";
+
 /** The key of the status ConfigMap that lists the chain. */
 export const HEAD_KEY = "life-cycle.json";
 
@@ -171,7 +174,10 @@ export class StateStore {
   #unreadable(cause: KeelsonError): KeelsonError {
     const place = `ConfigMap ${SYSTEM_NAMESPACE}/${this.#name}`;
     const advice = `Restore ${SYSTEM_NAMESPACE} from a backup, or run the release that wrote it. To give up the history and take over what runs, remove the key ${HEAD_KEY}`;
-    return new KeelsonError("Unreadable", `${place}: the state cannot be read: ${cause.message}. ${advice}`, { cause });
+    return new KeelsonError("Unreadable", `${place}: the state cannot be read: ${cause.message}. ${advice}`, {
+      cause,
+      object: WHOLE_STATE,
+    });
   }
 
   /**

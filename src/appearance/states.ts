@@ -1,4 +1,4 @@
-// The states that the API reports, and how a state is displayed.
+// The states that the status and the dashboard report, and how a state is displayed.
 
 /** The overall state of all add-ons. `unhealthy` means in sync but not healthy; `converged` means in sync and healthy. */
 export type PhaseView = "starting" | "waiting" | "progressing" | "degraded" | "unhealthy" | "converged" | "paused";

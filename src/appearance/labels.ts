@@ -1,9 +1,24 @@
-import type { AddonStatusView, ChartView } from "./addon-types.ts";
-import type { Appearance, ObjectState, PhaseView, ReadinessView } from "./state-types.ts";
+// The label and colour of each state.
+import type { Appearance, ObjectState, PhaseView, ReadinessView } from "./states.ts";
 
-// The label and colour of each state, shared by the dashboard and the command line.
+/** The fields of an add-on's status that its label and version are read from. */
+interface AddonFacts {
+  readonly state: "broken" | "failed" | "progressing" | "waiting" | "ready";
+  readonly stage?: string;
+  readonly held?: number;
+  readonly objects?: number;
+  readonly converged?: number;
+  readonly ready?: number;
+  readonly revision?: number;
+  readonly version?: string;
+  readonly chart?: Chart;
+}
 
-export type { Appearance, Tone } from "./state-types.ts";
+interface Chart {
+  readonly name: string;
+  readonly version: string;
+  readonly appVersion?: string | undefined;
+}
 
 /** Labels and colours of the sync states, which say whether an object matches its manifest. */
 export const STATES: Readonly<Record<ObjectState, Appearance>> = {
@@ -45,7 +60,7 @@ const ADDON_STATES: Readonly<Record<string, Appearance>> = {
   progressing: STATES.pending,
   waiting: READINESS.InProgress,
   ready: READINESS.Current,
-} satisfies Record<AddonStatusView["state"], Appearance>;
+} satisfies Record<AddonFacts["state"], Appearance>;
 
 /** Labels for an add-on's `stage`. A stage that is not listed is capitalised: `pinned` becomes `Pinned`. */
 const STAGE_LABELS: Readonly<Record<string, string>> = {
@@ -54,9 +69,6 @@ const STAGE_LABELS: Readonly<Record<string, string>> = {
   "taking-over": "Taking over",
   hooks: "Running hooks",
 };
-
-type AddonFacts = Pick<AddonStatusView, "state" | "stage" | "held"> &
-  Partial<Pick<AddonStatusView, "objects" | "converged" | "ready">>;
 
 /**
  * The label and colour of an add-on. The colour comes from its `state`, such as `ready` or `failed`.
@@ -91,11 +103,11 @@ export function shortVersion({
   version = chart?.version,
   revision,
   objects,
-}: Pick<AddonStatusView, "chart" | "version" | "revision" | "objects">): string {
+}: Pick<AddonFacts, "chart" | "version" | "revision" | "objects">): string {
   return objects === 0 ? "" : (version ?? (revision === undefined ? "" : `revision ${revision}`));
 }
 
 /** Formats a chart like `coredns 1.46.2 (app 1.13.1)`. */
-export function describeChart({ name, version, appVersion }: ChartView): string {
+export function describeChart({ name, version, appVersion }: Chart): string {
   return `${name} ${version}${appVersion === undefined ? "" : ` (app ${appVersion})`}`;
 }

@@ -1,0 +1,42 @@
+import { expect, it } from "vitest";
+import type { Reason } from "../decide/index.ts";
+import { checkFix, commandLine, explain, type Observation } from "./index.ts";
+
+const PIN = { addon: "dns/", revision: 7, by: "alice", reason: undefined };
+const commandsOf = (reason: Reason | Observation): string[] =>
+  explain(reason, { name: "dns/" }).next.map((each) => commandLine(each));
+
+it.each<[Reason | Observation, string]>([
+  [{ kind: "error", error: "invalid YAML" }, "keelson plan DIR dns/"],
+  [{ kind: "step-failed", error: "the hook failed", isChart: true }, "keelson retry dns/"],
+  [{ kind: "damaged-state", error: "a Secret is missing" }, "keelson fsck"],
+  [{ kind: "invalid-request", entry: "pin.a.json is invalid" }, "keelson resume"],
+  [{ kind: "pin-expired", pin: PIN }, "keelson resume dns/"],
+  [{ kind: "pin-refused", pin: { revision: 7, by: "alice", reason: undefined } }, "keelson resume"],
+  [{ kind: "rejected", revision: 7 }, "keelson history dns/"],
+  [{ kind: "paused" }, "keelson unpause dns/"],
+  [{ kind: "conflict", key: "ConfigMap/default/a", owner: "web/" }, "keelson status web/"],
+])("gives %j a next command", (reason, command) => {
+  expect(commandsOf(reason)).toContain(command);
+});
+
+it("leads from a conflict to the request that keeps the other add-on", () => {
+  const reason = { kind: "conflict", key: "ConfigMap/default/a", owner: "web/", keptBy: { kind: "paused" } } as const;
+
+  expect(explain(reason, { name: "dns/" }).detail).toMatch(
+    /which web\/ keeps while it is waiting for the end of its pause/,
+  );
+  expect(commandsOf(reason)).toEqual(["keelson unpause web/"]);
+});
+
+it("suggests no command for the empty name of an invalid dependency", () => {
+  expect(commandsOf({ kind: "dependency", after: ["cni", ""] })).toEqual(["keelson status cni"]);
+});
+
+it("prints a command with the reader's source, and keeps names as text", () => {
+  const reader = { directory: "/my addons", overrides: ["/etc/site"], set: "edge" };
+
+  expect(commandLine(checkFix("$(id)"), reader)).toBe(
+    "keelson plan '/my addons' '$(id)' --overrides /etc/site --set edge",
+  );
+});
