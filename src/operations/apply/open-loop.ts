@@ -266,7 +266,6 @@ export function warnOfOverrides({ parts }: OpenLoop, log: PassPorts["log"]): voi
 async function preview(loop: AddonLoop, { clock, ...term }: Term & { readonly clock: Clock }): Promise<void> {
   const { keeper, cycle, engine, confirmations, packages } = loop.parts;
   keeper.isPreview = true;
-  cycle.invalidate();
   const advance = async (): Promise<void> => {
     const before = engine.desired;
     await loop.preview(term);
@@ -280,7 +279,6 @@ async function preview(loop: AddonLoop, { clock, ...term }: Term & { readonly cl
   confirmations.follow();
   // An uninstall begins only once the prune rules have judged the package's objects.
   if (cycle.control.confirmation === undefined && engine.plan().waiting.length === 0) return;
-  cycle.invalidate();
   await advance();
 }
 

@@ -1,13 +1,10 @@
-import type { Clock } from "../../../async/index.ts";
-import { type DesiredSet, type Engine, NOTHING_DESIRED, type ObjectRow } from "../../../engine/index.ts";
+import { type DesiredSet, NOTHING_DESIRED, type ObjectRow } from "../../../engine/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems } from "../../../object/index.ts";
-import { matchingAddons } from "../config-maps/addon.ts";
+import type { Term } from "../../../runtime/index.ts";
 import { type Control, EMPTY_CONTROL } from "../config-maps/control.ts";
 import {
   type Choice,
-  type ClusterView,
-  type Files,
   hasAcceptedFiles,
   type Item,
   type Member,
@@ -20,93 +17,74 @@ import {
 } from "../decide/index.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
 import type { Bodies, Damage } from "../store/index.ts";
-import type { NodeEntries } from "../store/nodes.ts";
-import { areAlike } from "./alike.ts";
 import { Choices } from "./choices.ts";
-import { type ClusterPorts, clusterView } from "./cluster-view.ts";
 import { Trust } from "./damage.ts";
-import type { EngineFeed } from "./engine-feed.ts";
-import { FilesBuilder, type FilesPorts, type PackageOffer } from "./files.ts";
-import type { StateKeeper } from "./keeper.ts";
-import type { Merger } from "./merge.ts";
+import { type Edit, Edits } from "./edits.ts";
 import { Needed } from "./needed.ts";
-import { awaitsUnpause } from "./paused-change.ts";
 import { requestsOf } from "./requests.ts";
+import { type Given, SituationBuilder, type SituationPorts } from "./situation-builder.ts";
 import type { SetView } from "./view.ts";
 
-/** A change of the state that waits for the next update. */
-export interface Edit {
-  readonly edit: (situation: Situation) => State;
-  readonly done: () => void;
-  readonly fail: (error: unknown) => void;
-}
-
-/** What the other parts contribute to a `Situation`. They are built after the view, and read it in turn. */
-export interface Contributors {
-  readonly engine: Pick<Engine, "health" | "isBusy" | "objects" | "object">;
-  readonly feed: EngineFeed;
-  readonly packages: Pick<ClusterView, "jobs" | "apis" | "hasOtherValues"> & {
-    readonly offers: ReadonlyMap<string, PackageOffer>;
-    isComplete(name: string): boolean;
-    isWrittenOrStuck(key: string): boolean;
-  };
-  readonly health: Required<Pick<ClusterPorts, "healthOf" | "failureOf" | "isReady">>;
-  readonly removals: Pick<Requests, "confirmed"> & Pick<ClusterView, "outcomeOf"> & { readonly isEmptyMeant: boolean };
-}
-
 /** The dependencies of a {@link CurrentView}. */
-export interface ViewPorts extends FilesPorts {
-  readonly keeper: StateKeeper;
-  readonly merger: Merger;
-  readonly nodes: NodeEntries | undefined;
-  readonly clock: Clock;
-  readonly parts: () => Contributors;
-  readonly limitsOf: (state: State) => Situation["limits"];
-  /** `--prune-settle`. */
-  readonly settleMs: number;
-  /** True for a command, which waits for the files to stop changing only if something is to be deleted. */
-  readonly isSinglePass: boolean;
+export interface ViewPorts extends SituationPorts {
+  readonly counts: Readonly<ChangeCounts>;
+  /** Undefined unless this process is the leader. */
+  readonly term: () => Term | undefined;
   /** Called when an edit is due. */
   readonly onEdit: () => void;
 }
 
-/** How long a revision waits for the renders of its change. */
-const REVISION_OPEN_MS = 5_000;
+/** These numbers stand for the inputs of a decision that have no value to compare. */
+export interface ChangeCounts {
+  /** How often a part has reported a change: of a package, a verdict, a pause or a confirmation. */
+  reports: number;
+  /** How often an object may have changed in the cluster, or the loop has run because time has passed. */
+  events: number;
+}
+
 /** How long a new leader waits for the rest of a copy. */
 const NEW_LEADER_MS = 10_000;
-const NOTHING: ReadonlySet<string> = new Set();
-const NO_NODES: ReadonlyMap<string, NodeEntry> = new Map();
 
-/** Assembles the `Situation` from the state, the files and the other parts, and caches it until one of them changes. */
+/** The current `Situation`, and each add-on's choice in it. Nothing tells it to refresh: see `#refresh`. */
 export class CurrentView implements SetView {
-  source: AddonSnapshot | undefined;
-  offered: DesiredSet = NOTHING_DESIRED;
-  control: Control = EMPTY_CONTROL;
+  readonly edits: Edits;
   readonly #ports: ViewPorts;
-  readonly #builder: FilesBuilder;
+  readonly #builder: SituationBuilder;
   readonly #needed: Needed;
   readonly #trust: Trust = new Trust();
   readonly #choices: Choices = new Choices();
   readonly #manifests: WeakMap<Member, readonly [stored: ManifestObject, own: ManifestObject]> = new WeakMap();
+  #given: Given = {
+    source: undefined,
+    offered: NOTHING_DESIRED,
+    control: EMPTY_CONTROL,
+    revisedAt: Number.NEGATIVE_INFINITY,
+    distrust: { upTo: 0, until: Number.NEGATIVE_INFINITY },
+    refusals: new Map(),
+  };
+  /** What the cached values below were derived from. */
+  #inputs: readonly unknown[] = [];
+  #events = 0;
   #situation: Situation | undefined;
-  /** What users have requested, and what the situation has of that. */
   #requested: Requests | undefined;
-  #requests: Requests | undefined;
-  #files: { readonly inputs: readonly unknown[]; readonly files: Files | undefined } | undefined;
-  #edits: Edit[] = [];
-  /** When the content of the files last changed, in monotonic milliseconds. Values in the cluster count too. */
-  #editedAt = Number.NEGATIVE_INFINITY;
-  #revisedAt = Number.NEGATIVE_INFINITY;
-  /** See `Leader.distrustsUpTo`. `until` is in monotonic milliseconds. */
-  #distrust = { upTo: 0, until: Number.NEGATIVE_INFINITY };
-  /** For a preview: the objects whose dry run was refused, and the entry that this node would write. */
-  #refusals: ReadonlyMap<string, string> = new Map();
-  #assumed: NodeEntry | undefined;
 
   constructor(ports: ViewPorts) {
     this.#ports = ports;
-    this.#builder = new FilesBuilder(ports);
+    this.edits = new Edits(ports.onEdit);
+    this.#builder = new SituationBuilder(ports);
     this.#needed = new Needed(ports.bodies, ports.merger);
+  }
+
+  get source(): AddonSnapshot | undefined {
+    return this.#given.source;
+  }
+
+  get offered(): DesiredSet {
+    return this.#given.offered;
+  }
+
+  get control(): Control {
+    return this.#given.control;
   }
 
   get state(): State {
@@ -149,31 +127,37 @@ export class CurrentView implements SetView {
   }
 
   get situation(): Situation {
-    if (this.#situation?.state !== this.state) {
-      if (this.#situation !== undefined) this.#choices.reset();
-      this.#situation = this.#assemble();
-    }
+    this.#refresh();
+    this.#situation ??= this.#builder.build(this.#given, this.#requests());
     return this.#situation;
+  }
+
+  /** The add-ons that are paused now. The situation of a plan has none. */
+  get pausedAddons(): ReadonlySet<string> {
+    this.#refresh();
+    return this.#requests().pausedAddons;
   }
 
   /** The time until which the files count as changing, in monotonic milliseconds. */
   get settlesAt(): number {
-    return Math.max(this.source?.snapshot.lastChange?.at ?? -Infinity, this.#editedAt) + this.#ports.settleMs;
+    return this.#builder.settlesAt(this.#given);
   }
 
   /** The time until which this leader counts as new, in monotonic milliseconds. */
   get distrustsUntil(): number {
-    return this.#distrust.until;
+    return this.#given.distrust.until;
   }
 
   /** What the next decisions can concern. Undefined stands for everything. */
   get scope(): Scope | undefined {
+    this.#refresh();
     const addons = this.#choices.open;
     return addons && { addons, objects: addons.flatMap((name) => this.itemsOf(name).map(([key]) => key)) };
   }
 
   /** Whether no event in the cluster can make a decision due. */
   get isAtRest(): boolean {
+    this.#refresh();
     return this.#choices.open?.length === 0;
   }
 
@@ -184,7 +168,7 @@ export class CurrentView implements SetView {
   }
 
   refusalOf(key: string): string | undefined {
-    return this.#refusals.get(key);
+    return this.#given.refusals.get(key);
   }
 
   itemsOf(addon: string): readonly (readonly [string, Item])[] {
@@ -209,32 +193,16 @@ export class CurrentView implements SetView {
   }
 
   update(edit: Edit["edit"]): Promise<void> {
-    return new Promise((done, fail) => {
-      this.#edits.push({ edit, done, fail });
-      this.#ports.onEdit();
-    });
+    return this.edits.add(edit);
   }
 
   get hasEdits(): boolean {
-    return this.#edits.length > 0;
-  }
-
-  takeEdits(): readonly Edit[] {
-    return this.#edits.splice(0);
-  }
-
-  returnEdits(edits: readonly Edit[]): void {
-    this.#edits.unshift(...edits);
-  }
-
-  rejectEdits(error: unknown): void {
-    for (const { fail } of this.takeEdits()) fail(error);
+    return !this.edits.isEmpty;
   }
 
   /** Called with a new reading of the files. */
   onSource(source: AddonSnapshot, offered: DesiredSet): void {
-    [this.source, this.offered] = [source, offered];
-    this.invalidate();
+    this.#give({ source, offered });
   }
 
   /**
@@ -244,34 +212,17 @@ export class CurrentView implements SetView {
   onLeading(): void {
     const isKnown = this.state.generation === 0 || hasAcceptedFiles(this.situation);
     const upTo = isKnown ? this.state.generation : Infinity;
-    this.#distrust = { upTo, until: this.#ports.clock.monotonic() + NEW_LEADER_MS };
-    this.invalidate();
+    this.#give({ distrust: { upTo, until: this.#ports.clock.monotonic() + NEW_LEADER_MS } });
   }
 
+  /** Called with the control ConfigMap, and again when one of its pauses has expired. */
   onControl(control: Control): void {
-    this.control = control;
-    this.invalidate();
+    this.#give({ control });
   }
 
   /** Called when this process has changed the state. */
   onState(before: State): void {
-    if (this.state.revision > before.revision) this.#revisedAt = this.#ports.clock.monotonic();
-    this.invalidate();
-  }
-
-  /** Called when a request, a verdict or a package has changed. */
-  invalidate(): void {
-    this.#situation = undefined;
-    this.#requested = undefined;
-    this.#requests = undefined;
-    this.#choices.reset();
-  }
-
-  /** Called when an object has changed in the cluster, or time has passed. */
-  touch(): void {
-    if (this.#situation?.state !== this.state && this.#situation !== undefined) this.#choices.reset();
-    this.#situation = undefined;
-    this.#choices.touch();
+    if (this.state.revision > before.revision) this.#give({ revisedAt: this.#ports.clock.monotonic() });
   }
 
   /** Called when nothing is left to decide. */
@@ -281,13 +232,12 @@ export class CurrentView implements SetView {
 
   /** For a preview. */
   assumeRefusals(refusals: ReadonlyMap<string, string>): void {
-    this.#refusals = refusals;
-    this.invalidate();
+    this.#give({ refusals });
   }
 
   /** For a preview. */
   assumeEntry(entry: NodeEntry): void {
-    this.#assumed = entry;
+    this.#give({ assumed: entry });
   }
 
   /** Loads the manifests that the situation needs, or will need with another state. */
@@ -305,129 +255,30 @@ export class CurrentView implements SetView {
     );
   }
 
-  #assemble(): Situation {
-    const { state } = this;
-    const { merger, clock, bodies, limitsOf, parts } = this.#ports;
-    const { packages, removals } = parts();
-    this.#requests ??= { ...this.#currentRequests(), confirmed: removals.confirmed };
-    const files = this.#currentFiles();
-    let names: ReadonlySet<string> | undefined;
-    return {
-      state,
-      requests: this.#requests,
-      cluster: this.#cluster(),
-      leader: {
-        ...this.#entries(),
-        files:
-          files?.addons.size === 0 && files.isMissing !== true && removals.isEmptyMeant
-            ? { ...files, isEmptyMeant: true }
-            : files,
-        isSettled: this.#isSettled(),
-        isComplete: (name) => packages.isComplete(name),
-        isRevisionOpen: clock.monotonic() - this.#revisedAt < REVISION_OPEN_MS,
-        distrustsUpTo: clock.monotonic() < this.#distrust.until ? this.#distrust.upTo : undefined,
-        cannotStore: this.error !== undefined,
-        hasNoStore: this.isUnstored,
-      },
-      merge: merger.merge,
-      withPasswords: merger.withPasswords,
-      areAlike: (a, b) => areAlike(bodies.get(a), bodies.get(b)),
-      nameOf(text) {
-        names ??= new Set([...state.addons].flatMap(([name, { source }]) => (source === undefined ? [] : name)));
-        const [name = text, ...others] = matchingAddons(text, names);
-        return others.length === 0 ? name : text;
-      },
-      limits: limitsOf(state),
-    };
+  #give(change: Partial<Given>): void {
+    this.#given = { ...this.#given, ...change };
   }
 
-  /** The add-ons that are paused now. The situation of a plan has none. */
-  get pausedAddons(): ReadonlySet<string> {
-    return this.#realRequests().pausedAddons;
+  /**
+   * Each read of a cached value begins here. If an input is another one than at the last read, all is derived again. An event
+   * concerns only the add-ons that wait for something in the cluster, so a set at rest pays nothing for it.
+   */
+  #refresh(): void {
+    const { keeper, nodes, counts, term } = this.#ports;
+    const { state, isPreview, isUnstored } = keeper;
+    const inputs = [state, isPreview, isUnstored, this.error, this.#given, nodes?.entries, term(), counts.reports];
+    if (!haveSameItems(inputs, this.#inputs)) {
+      this.#inputs = inputs;
+      this.#requested = undefined;
+      this.#choices.reset();
+    } else if (counts.events !== this.#events) this.#choices.touch();
+    else return;
+    this.#events = counts.events;
+    this.#situation = undefined;
   }
 
-  #realRequests(): Requests {
+  #requests(): Requests {
     this.#requested ??= requestsOf(this.control, this.#ports.clock.now());
     return this.#requested;
-  }
-
-  /** A plan shows what happens once the pauses have ended. The engine still knows them, and lists those steps as paused. */
-  #currentRequests(): Requests {
-    const real = this.#realRequests();
-    if (!this.#ports.keeper.isPreview) return real;
-    return { ...real, pausedAddons: NOTHING, pausedFiles: NOTHING, pausedObjects: NOTHING };
-  }
-
-  #currentFiles(): Files | undefined {
-    const { source, offered, state } = this;
-    if (source === undefined) return undefined;
-    const { offers } = this.#ports.parts().packages;
-    const inputs = [source, state.generation, state.digest, ...offers.values()];
-    if (this.#files !== undefined && haveSameItems(inputs, this.#files.inputs)) return this.#files.files;
-    const [before, files] = [this.#files?.files, this.#builder.build({ source, offered, packages: offers }, state)];
-    const hasOtherValues = files !== undefined && before?.digest === files.digest && before.content !== files.content;
-    if (hasOtherValues && !this.#ports.isSinglePass) this.#editedAt = this.#ports.clock.monotonic();
-    this.#files = { inputs, files };
-    return files;
-  }
-
-  #entries(): Pick<Situation["leader"], "node" | "nodes"> {
-    const { nodes, keeper } = this.#ports;
-    const node = keeper.isUnstored ? undefined : nodes?.node;
-    if (nodes === undefined || node === undefined) return { node, nodes: NO_NODES };
-    const assumed = keeper.isPreview ? this.#assumed : undefined;
-    return { node, nodes: assumed === undefined ? nodes.entries : new Map([...nodes.entries, [node, assumed]]) };
-  }
-
-  #isSettled(): boolean {
-    const { clock, isSinglePass } = this.#ports;
-    if (this.settlesAt <= clock.monotonic() && !this.source?.snapshot.unsettled.size) return true;
-    // The state is the only evidence of a removal, so the files must have been accepted and their versions chosen.
-    const { inventory, content, addons } = this.state;
-    if (!isSinglePass || content !== this.#files?.files?.content) return false;
-    const mayRemove = [...addons.values()].some(
-      ({ firstEdit, history, settings }) =>
-        firstEdit !== undefined && history.length > 0 && settings.after.length === 0,
-    );
-    return !mayRemove && ![...inventory.values()].some(({ removal }) => removal !== undefined);
-  }
-
-  #cluster(): ClusterView {
-    const { state } = this;
-    const { engine, packages, health, removals } = this.#ports.parts();
-    let jobs: ClusterView["jobs"] | undefined;
-    const live: ClusterView = {
-      ...clusterView(state, {
-        engine,
-        rowOf: (key) => this.rowOf(key),
-        refusals: this.#refusals,
-        isSuperseded: (key) => this.rowOf(key)?.key !== key && state.inventory.has(this.rowOf(key)?.key ?? ""),
-        hasOtherValues: (key, member) => packages.hasOtherValues(key, member),
-        isReady: (key) => health.isReady(key),
-        outcomeOf: (key) => removals.outcomeOf(key),
-        healthOf: (name, revision) => health.healthOf(name, revision),
-        failureOf: (name) => health.failureOf(name),
-      }),
-      get jobs() {
-        // Finding them takes a pass over all packages, and the core asks for each add-on.
-        jobs ??= packages.jobs;
-        return jobs;
-      },
-      get apis() {
-        return packages.apis;
-      },
-    };
-    // An update can activate two versions in a row. The engine has then not seen the objects of the first.
-    const awaitsWrite = (key: string): boolean =>
-      !state.inventory.has(key) || !this.isDeclared || !engine.health.isSynced || !packages.isWrittenOrStuck(key);
-    if (!this.#ports.keeper.isPreview) return Object.assign(live, { awaitsWrite });
-    const real = { requests: this.#realRequests(), state: this.#ports.keeper.stored };
-    return {
-      ...live,
-      willApply: (key) => !this.#refusals.has(key),
-      awaitsUnpause: (name) => awaitsUnpause(real, { cluster: live, state }, name),
-      isReady: () => true,
-      healthOf: () => "healthy",
-    };
   }
 }

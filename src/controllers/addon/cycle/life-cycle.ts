@@ -15,7 +15,8 @@ import {
   unsavedMembers,
 } from "../decide/index.ts";
 import type { NodeEntries } from "../store/nodes.ts";
-import type { CurrentView, Edit } from "./current-view.ts";
+import type { CurrentView } from "./current-view.ts";
+import type { Edit } from "./edits.ts";
 import type { StateKeeper } from "./keeper.ts";
 
 /** The dependencies of a {@link LifeCycle}. */
@@ -96,7 +97,7 @@ export class LifeCycle {
     const within = keeper.isPreview ? signal : term()?.signal;
     await this.#load(within ?? signal);
     if (within === undefined || !keeper.isLoaded) {
-      view.rejectEdits(new KeelsonError("NotLeader", keeper.readError ?? "this instance is not the leader"));
+      view.edits.reject(new KeelsonError("NotLeader", keeper.readError ?? "this instance is not the leader"));
       await declare(NOTHING);
     } else await this.#decide(within);
     await this.#report(signal);
@@ -129,7 +130,6 @@ export class LifeCycle {
   /** Does what needs no write: see `goneBack` and `unsavedMembers`. */
   async #withoutStoring(signal: AbortSignal): Promise<void> {
     const { view, keeper, withNotes, onStored, declare } = this.#ports;
-    view.invalidate();
     const before = view.state;
     const next = keeper.writeError === undefined ? before : goneBack(view.situation);
     if (next !== before) {
@@ -144,7 +144,7 @@ export class LifeCycle {
   /** Makes one update. Resolves to whether another one may be due. */
   async #update(signal: AbortSignal): Promise<boolean> {
     const { view, keeper, reload, withReports, withNotes, onStored } = this.#ports;
-    const edits = view.takeEdits();
+    const edits = view.edits.take();
     try {
       await this.#claim(signal);
       const situation = await this.#load(signal);
@@ -164,7 +164,7 @@ export class LifeCycle {
         for (const { fail } of edits) fail(error);
         throw error;
       }
-      view.returnEdits(edits);
+      view.edits.putBack(edits);
       await reload(signal);
       return true;
     }
@@ -193,12 +193,10 @@ export class LifeCycle {
     const { view, keeper, nodes } = this.#ports;
     if (nodes === undefined || !mustAccept(view.situation)) return;
     await nodes.read(signal);
-    view.invalidate();
     const entry = claimOf(view.situation);
     if (entry === undefined) return;
     if (keeper.isPreview) view.assumeEntry(entry);
     else await keeper.writeFirst((within) => nodes.report(entry, within), signal);
-    view.invalidate();
   }
 
   async #report(signal: AbortSignal): Promise<void> {

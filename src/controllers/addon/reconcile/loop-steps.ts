@@ -77,17 +77,16 @@ export class LoopSteps {
 
   /** Reads the state again. Do not call it while a step runs. */
   async reload(signal: AbortSignal): Promise<void> {
-    const { keeper, names, cycle } = this.#parts;
+    const { keeper, names } = this.#parts;
     const status = await readOwn(this.#ports.client, names.statusConfigMap, signal);
     if (await keeper.isStillDamaged(status, signal)) return;
     await keeper.load(status, signal);
-    cycle.invalidate();
   }
 
   /** Decides and stores what is due. */
   async decide(): Promise<void> {
-    const { cycle, pipeline, removals } = this.#parts;
-    cycle.touch();
+    const { counts, pipeline, removals } = this.#parts;
+    counts.events += 1;
     await pipeline.update();
     removals.readOutcomes();
     await this.cycle.step().finally(() => this.#notePins());

@@ -1,62 +1,27 @@
 import { Signal } from "../../../async/index.ts";
-import type { Change, EngineListener, EngineOptions, EngineStatus, SetRemark } from "../../../engine/index.ts";
-import { isAborted, type KeelsonError, messageOf } from "../../../errors/index.ts";
+import type { Change, EngineListener } from "../../../engine/index.ts";
+import { isAborted, messageOf } from "../../../errors/index.ts";
 import type { ManifestSnapshot } from "../../../manifest/index.ts";
-import { haveSameItems } from "../../../object/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import { type Control, isSamePin, type Pin } from "../config-maps/control.ts";
-import type { FormerState } from "../config-maps/former-home.ts";
 import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
-import { decodeState, STATUS_KEY, savedStateOf } from "../config-maps/saved-state.ts";
+import { decodeState, savedStateOf } from "../config-maps/saved-state.ts";
 import { suspendedByImport, suspendedByInvalidPauses } from "../control/suspension.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
 import { finishConversion } from "../migration/index.ts";
-import { ChangeMemory } from "../status/change-memory.ts";
-import { lagOf } from "../status/source-state.ts";
-import { type Stages, stagesOf } from "../status/stages.ts";
 import type { StatusInput } from "../status/status.ts";
-import type { LeaderReport, StatusReport } from "../status/status-reports.ts";
-import { StatusWriter } from "../status/status-writer.ts";
+import type { StatusReport } from "../status/status-reports.ts";
 import { isConverting } from "../store/fence.ts";
 import { gatherEvents } from "./gather-events.ts";
-import { JournalContext } from "./journal-context.ts";
-import { changeEntry, type Entry } from "./journal-entries.ts";
-import { loopStatus } from "./loop-status.ts";
+import type { Entry } from "./journal-entries.ts";
+import type { LoopOptions } from "./loop-options.ts";
+import { LoopReports } from "./loop-reports.ts";
 import { AGAIN_MS, LoopSteps } from "./loop-steps.ts";
 import { SetParts } from "./parts.ts";
-import type { LoopMode, SetOptions, SetPorts } from "./set-options.ts";
-
-/** Observes a loop, for logs, metrics or the dashboard. Called synchronously; must not throw. */
-export interface LoopListener {
-  readonly engine: EngineListener;
-  onDirectory?(directory: AddonSnapshot): void;
-  onDeclared?(remarks: readonly SetRemark[]): void;
-  onRollback?(addon: string, cause: string): void;
-  /** Called with the engine's status whenever a report is computed from it. */
-  onEngineStatus?(status: EngineStatus): void;
-  /** Called with the stages of the add-ons whenever a report is computed from them. */
-  onStages?(stages: Stages): void;
-  /** Called just before a report is written. */
-  onReport?(report: StatusReport): void;
-}
-
-/** How a loop is run. */
-export interface LoopOptions extends SetOptions, Pick<EngineOptions, "admit"> {
-  readonly mode: LoopMode;
-  readonly listener: LoopListener;
-  /** True if the loop executes a saved plan. Only the renders in that plan are allowed then. */
-  readonly isBound?: boolean;
-  /** How a daemon was elected, for the status. */
-  readonly leader?: LeaderReport | undefined;
-  /** The status ConfigMap at the start. */
-  readonly stored: OwnConfigMap | undefined;
-  /** The state that an earlier release has in kube-system, if it is not imported yet. */
-  readonly former?: FormerState | undefined;
-}
+import type { SetPorts } from "./set-options.ts";
 
 const SELF_CHECK_MS = 5 * 60_000;
-const RETRY_MS = 2_000;
 const STORE_RETRY_MS = 5_000;
 /** How long the first decision waits for the engine to list the cluster. */
 const SYNC_WITHIN_MS = 5_000;
@@ -70,15 +35,11 @@ export class AddonLoop {
   readonly #ports: SetPorts;
   readonly #options: LoopOptions;
   readonly #signal: AbortSignal;
-  readonly #memory: ChangeMemory = new ChangeMemory();
-  readonly #context: JournalContext = new JournalContext();
   readonly #changed: Signal = new Signal();
-  readonly #writer: StatusWriter | undefined;
+  readonly #reports: LoopReports;
   readonly #steps: LoopSteps;
   #term: Term | undefined;
   #imported: Pin | undefined;
-  /** The generation, revision, files and requests at the last check. Used to detect a user's change. */
-  #input: readonly unknown[] = [];
   /** Whether a user's change or the end of a render waits for the loop, which then does not wait for more events. */
   #isUrgent = false;
   #isRunning = false;
@@ -106,32 +67,31 @@ export class AddonLoop {
       },
       onRollback: (addon, cause) => listener.onRollback?.(addon, cause),
       onEdit: () => (this.#isRunning ? this.#wake() : this.#decideSoon()),
-      onExpiry: () => void this.onControl(this.parts.cycle.control).catch((error: unknown) => this.#onFailure(error)),
+      onExpiry: () =>
+        void this.onControl(this.parts.cycle.control).catch((error: unknown) => this.#reports.onFailure(error)),
       onChange: (isUrgent) => {
-        this.parts.cycle.invalidate();
-        this.#writer?.changed(isUrgent);
+        this.parts.counts.reports += 1;
+        this.#reports.writer?.changed(isUrgent);
         this.#wake();
       },
     });
     const onDeclared = (): void => {
       listener.onDeclared?.(this.parts.engine.desired.remarks);
-      this.#reportNewInput();
+      this.#reports.onInput();
       this.changed();
     };
     this.#steps = new LoopSteps(this.parts, ports, options, { ...shared, onDeclared, isDaemon: mode === "daemon" });
-    // When a single file is applied, write no status: that file is only a part of the set.
-    this.#writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
+    this.#reports = new LoopReports(this.parts, ports, options, shared.term);
   }
 
   /** Reads the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
   async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
     const { pipeline, keeper, nodes, cycle } = this.parts;
-    this.#memory.restore(stored?.data[STATUS_KEY]);
+    this.#reports.restore(stored);
     cycle.onControl(control);
     await this.#steps.cycle.exclusively(() =>
       Promise.all([keeper.load(stored, this.#signal), nodes?.read(this.#signal)]),
     );
-    cycle.invalidate();
     await pipeline.restore(stored, control.environment, this.#signal);
     await this.onControl(control);
   }
@@ -170,18 +130,17 @@ export class AddonLoop {
   /** Called with each snapshot of a daemon's source. */
   onSnapshot(snapshot: ManifestSnapshot): void {
     this.parts.pipeline.take(snapshot, this.#signal).then(
-      () => this.#onSuccess("source"),
+      () => this.#reports.onSuccess("source"),
       (error: unknown) => {
         // Discovery may have failed for a moment. The pipeline ignores this snapshot once it has a newer one.
         const retry = (): void => void (this.#signal.aborted || this.onSnapshot(snapshot));
-        if (!isAborted(error)) this.#ports.clock.after(this.#onFailure(error, "source"), retry);
+        if (!isAborted(error)) this.#ports.clock.after(this.#reports.onFailure(error, "source"), retry);
       },
     );
   }
 
   /** Called when the entries of the nodes have changed. */
   onNodes(): void {
-    this.parts.cycle.invalidate();
     this.#wake();
   }
 
@@ -197,7 +156,7 @@ export class AddonLoop {
     const isStored = await this.#steps.cycle.exclusively(
       async () => keeper.isLoaded && !keeper.isImported && !keeper.isUnstored,
     );
-    if (isStored) await finishConversion(ports, term.signal).catch((error: unknown) => this.#onFailure(error));
+    if (isStored) await finishConversion(ports, term.signal).catch((error: unknown) => this.#reports.onFailure(error));
   }
 
   /** Called with the control ConfigMap. */
@@ -222,9 +181,9 @@ export class AddonLoop {
     }
     await pipeline
       .onEnvironment(control.environment, this.#signal)
-      .then(() => this.decide().catch((error: unknown) => this.#onFailure(error)))
+      .then(() => this.decide().catch((error: unknown) => this.#reports.onFailure(error)))
       .finally(endPauses);
-    this.#reportNewInput();
+    this.#reports.onInput();
     this.#wake();
   }
 
@@ -241,10 +200,9 @@ export class AddonLoop {
     this.#term = term;
     if (this.#options.mode === "daemon" && this.#options.isRemote !== true) cycle.onLeading();
     this.#steps.cycle.endBackoff();
-    cycle.invalidate();
     await this.#storeSettings(term)
       .then(() => this.decide())
-      .catch((error: unknown) => this.#onFailure(error));
+      .catch((error: unknown) => this.#reports.onFailure(error));
     await Promise.all([applySet?.begin(engine, term.signal), health.beforeApply(term)]);
   }
 
@@ -252,16 +210,16 @@ export class AddonLoop {
   async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
     const { applySet } = this.parts;
     const { clock } = this.#ports;
-    this.#writer?.begin(term);
+    this.#reports.writer?.begin(term);
     if (this.#options.prune.isPartial !== true) applySet?.follow(term);
     this.#isRunning = true;
     try {
       for (let isFirst = true; ; isFirst = false) {
         this.#isUrgent = false;
-        const againMs = await this.#step(term).catch((error: unknown) => this.#onFailure(error));
+        const againMs = await this.#step(term).catch((error: unknown) => this.#reports.onFailure(error));
         if (await isDone?.()) return;
         // A new leader that finds nothing to do has no burst of changes to wait for.
-        if (isFirst && isDone === undefined && this.#steps.isAtRest) this.#writer?.writeSoon();
+        if (isFirst && isDone === undefined && this.#steps.isAtRest) this.#reports.writer?.writeSoon();
         const waitMs = isDone === undefined ? againMs : Math.min(againMs, AGAIN_MS);
         const cancel = waitMs === Infinity ? undefined : clock.after(waitMs, () => this.#changed.notify());
         await this.#changed.wait(stopping).finally(cancel);
@@ -282,20 +240,20 @@ export class AddonLoop {
     this.#term = term;
     this.#steps.cycle.endBackoff();
     await this.decide().catch(failing("the state"));
-    await this.#writer?.flush(term).catch(failing("the status"));
+    await this.#reports.writer?.flush(term).catch(failing("the status"));
     this.#term = undefined;
   }
 
   /** Writes the status again, even if it has not changed. */
   rewrite(term: Term): void {
-    this.#writer?.begin(term);
+    this.#reports.writer?.begin(term);
   }
 
   /** Call this when an object may have changed in the cluster. It wakes the loop only if a decision can depend on that. */
   changed(): void {
-    const { applySet, cycle, health, packages } = this.parts;
-    cycle.touch();
-    this.#writer?.changed();
+    const { applySet, counts, cycle, health, packages } = this.parts;
+    counts.events += 1;
+    this.#reports.writer?.changed();
     applySet?.changed();
     this.#options.listener.engine.onStatus();
     const isUsed = !cycle.isAtRest || health.isUsed || !packages.isEmpty || this.#options.mode !== "daemon";
@@ -311,54 +269,29 @@ export class AddonLoop {
   /** Outside {@link run}, nothing else passes a change on to the engine. */
   #decideSoon(): void {
     this.decide().then(
-      () => this.#onSuccess("step"),
+      () => this.#reports.onSuccess("step"),
       (error: unknown) => {
         const retry = (): void => void (this.#signal.aborted || this.#wake());
         if (!isAborted(error) && this.#options.mode === "daemon")
-          this.#ports.clock.after(this.#onFailure(error), retry);
+          this.#ports.clock.after(this.#reports.onFailure(error), retry);
       },
     );
   }
 
-  /**
-   * Writes the status soon after a user's change. Otherwise `keelson wait` could accept the old status, because it assumes
-   * that a status is up to date once it has not changed for two seconds.
-   */
-  #reportNewInput(): void {
-    const { state, source, control } = this.parts.cycle;
-    const input = [state.generation, state.revision, source?.filesSequence, control];
-    if (!haveSameItems(input, this.#input)) this.#writer?.changed(true);
-    this.#input = input;
-  }
-
   /** Appends to the journal, but only during a leadership term. */
   note(entry: Entry): void {
-    if (this.#term?.signal.aborted !== false) return;
-    const { artifact } = this.#context.of(this.parts.cycle);
-    this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
+    this.#reports.note(entry);
   }
 
   /** Acts on a user's pending prune confirmation, then returns the status of the add-on set and of each add-on. */
   status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
-    this.parts.confirmations.follow();
-    const engine = this.parts.engine.status();
-    this.#options.listener.onEngineStatus?.(engine);
-    const stages = stagesOf(this.parts);
-    this.#options.listener.onStages?.(stages);
-    return loopStatus(this.parts, {
-      ...this.#options,
-      ...options,
-      engine,
-      stages,
-      memory: this.#memory,
-      journal: this.#ports.journal?.state.path,
-      clock: this.#ports.clock,
-    });
+    return this.#reports.status(options);
   }
 
   /** One iteration. Resolves to the delay in milliseconds after which it must run again even if nothing changes. */
   async #step(term: Term): Promise<number> {
-    const [{ pipeline, keeper }, { clock, changeLog }] = [this.parts, this.#ports];
+    const { pipeline, keeper } = this.parts;
+    const { clock } = this.#ports;
     const isWhole = keeper.isLoaded && keeper.damage === undefined;
     if ((pipeline.hasStoreError || !isWhole) && clock.monotonic() >= this.#retriesAt) {
       this.#retriesAt = clock.monotonic() + STORE_RETRY_MS;
@@ -368,12 +301,8 @@ export class AddonLoop {
     }
     await this.#storeSettings(term);
     const againMs = await this.#steps.run(term);
-    this.#onSuccess("step");
-    const lag = lagOf(this.parts.cycle);
-    if (lag === undefined) changeLog.clear("lag");
-    else changeLog.report({ key: "lag", level: "warn", message: "{lag}", fields: { lag } });
-    if (keeper.readError === undefined) changeLog.clear("state");
-    else changeLog.report({ key: "state", level: "error", message: "{error}", fields: { error: keeper.readError } });
+    this.#reports.onSuccess("step");
+    this.#reports.logConditions();
     return Math.min(againMs, keeper.isLoaded ? Infinity : STORE_RETRY_MS);
   }
 
@@ -388,27 +317,11 @@ export class AddonLoop {
     await pipeline.storeOverrides(signal);
   }
 
-  /** Reports a failure until that kind of work succeeds. Returns the delay before it is tried again. */
-  #onFailure(error: unknown, key: "step" | "source" = "step"): number {
-    if (isAborted(error)) return RETRY_MS;
-    const message = "a step of the add-ons failed and is retried: {error}";
-    this.#ports.changeLog.report({ key, level: "warn", message, fields: { error: messageOf(error) } });
-    if (this.parts.failures.get(key) !== messageOf(error)) this.#writer?.changed(true);
-    this.parts.failures.set(key, messageOf(error));
-    return RETRY_MS;
-  }
-
-  #onSuccess(key: "step" | "source"): void {
-    this.#ports.changeLog.clear(key);
-    if (this.parts.failures.delete(key)) this.#writer?.changed(true);
-  }
-
   #engineListener(): EngineListener {
     const listener = this.#options.listener.engine;
     return {
       onChange: (change: Change) => {
-        this.note(changeEntry(change, this.#context.of(this.parts.cycle).revision));
-        this.#memory.note(change);
+        this.#reports.onChange(change);
         listener.onChange(change);
       },
       onStatus: () => this.changed(),
@@ -428,31 +341,5 @@ export class AddonLoop {
       onSelfCheckMiss: (key) => listener.onSelfCheckMiss(key),
       onPass: (ms) => listener.onPass?.(ms),
     };
-  }
-
-  #buildWriter(): StatusWriter {
-    const [{ clock, changeLog }, { listener, intervalMs, stored }, { names }] = [
-      this.#ports,
-      this.#options,
-      this.parts,
-    ];
-    const onError = ({ message: error }: KeelsonError): void => {
-      const fields = { configMap: names.statusConfigMap, error };
-      changeLog.report({ key: "status", level: "warn", message: "cannot write {configMap}: {error}", fields });
-    };
-    const report = (options?: Pick<StatusInput, "isUrgentOnly">): StatusReport => this.status(options);
-    const onReport = (each: StatusReport): void => listener.onReport?.(each);
-    const reverted = {
-      set: this.#options.set,
-      patches: () => this.#memory.patches,
-      onError: ({ message: error }: KeelsonError): void => {
-        const message = "cannot store reverted changes for keelson override: {error}";
-        changeLog.report({ key: "reverted", level: "warn", message, fields: { error } });
-      },
-    };
-    return new StatusWriter(
-      { clock, names, reverted, intervalMs, report, state: () => this.parts.saved, onReport, onError },
-      stored,
-    );
   }
 }

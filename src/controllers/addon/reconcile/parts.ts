@@ -9,7 +9,7 @@ import type { SavedState } from "../config-maps/saved-state.ts";
 import { Confirmations } from "../control/confirmations.ts";
 import { Pauses } from "../control/pauses.ts";
 import { type ChangingFile, ChangingFiles } from "../cycle/changing-files.ts";
-import { CurrentView } from "../cycle/current-view.ts";
+import { type ChangeCounts, CurrentView } from "../cycle/current-view.ts";
 import { EngineFeed } from "../cycle/engine-feed.ts";
 import type { StateKeeper } from "../cycle/keeper.ts";
 import { Pipeline } from "../desired/pipeline.ts";
@@ -43,6 +43,7 @@ export class SetParts {
   readonly pipeline: Pipeline;
   readonly pauses: Pauses;
   readonly confirmations: Confirmations;
+  readonly counts: ChangeCounts = { reports: 0, events: 0 };
   /** How many revisions this process has stored. */
   revisionsMade = 0;
   /** Why the loop's last iteration has failed, and why it could not take the last snapshot. */
@@ -171,6 +172,8 @@ export class SetParts {
       source: this.#sourceName,
       rollbackAfterMs: limit > 0 ? rollbackAfterMs : 0,
       parts: () => this,
+      counts: this.counts,
+      term: this.#context.term,
       limitsOf: memoizeLast((state) => limitsOf(state, limit || (state.notes.get(state.revision)?.limit ?? 0))),
       settleMs: prune.settleMs,
       isSinglePass: this.#context.mode !== "daemon",

@@ -71,7 +71,6 @@ export function untilIdle(loop: AddonLoop, term: Term, options: IdleOptions): ()
     // be rendered again until the next `apply`.
     if (options.applied() > 0) term.client.discovery.invalidate();
     await packages.readApis(term);
-    cycle.invalidate();
     loop.startTasks(term);
     return !packages.isBusy;
   };
