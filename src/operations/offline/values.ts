@@ -1,7 +1,7 @@
 import type { Settings } from "../../config/index.ts";
 import { valuesOfAddon } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import type { ManifestSnapshot } from "../../manifest/index.ts";
+import type { ManifestSnapshot, Problem } from "../../manifest/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { isInFolder, type ShownValue, shownValues } from "../../source/index.ts";
 import { openPrediction, passOptions, passPorts } from "../apply/open-loop.ts";
@@ -47,7 +47,11 @@ export async function valuesOffline(settings: Settings, text: string, io: Operat
 
 interface Directory {
   readonly snapshot: ManifestSnapshot;
-  readonly packages: readonly { readonly name: string | undefined; readonly folder: string }[];
+  readonly packages: readonly {
+    readonly name: string | undefined;
+    readonly folder: string;
+    readonly problems: readonly Problem[];
+  }[];
 }
 
 function requirePackage(text: string, { snapshot: { root, state }, packages }: Directory): string {
@@ -60,10 +64,9 @@ function requirePackage(text: string, { snapshot: { root, state }, packages }: D
 }
 
 function withoutValues(addon: string, { snapshot, packages }: Directory): KeelsonError {
-  const { folder = "" } = packages.find(({ name }) => name === addon) ?? {};
-  const problem = snapshot.problems.find(
-    ({ file, message }) => isInFolder(file, folder) || message.includes(`Addon ${addon}:`),
-  );
+  const { folder = "", problems = [] } = packages.find(({ name }) => name === addon) ?? {};
+  // The error in an override of the descriptor is the package's, but is not in its folder.
+  const problem = snapshot.problems.find(({ file }) => isInFolder(file, folder)) ?? problems[0];
   const why = problem === undefined ? `${addon} has no chart, and so no values` : `${problem.file}: ${problem.message}`;
   return new KeelsonError("Refused", why);
 }
