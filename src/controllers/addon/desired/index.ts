@@ -13,7 +13,6 @@ export {
   type DesiredAddons,
   desiredAddons,
   treatmentOfObject,
-  UNLABELLED_ADVICE,
 } from "./labels.ts";
 export type { AddonSnapshot } from "./pipeline.ts";
 export { loadOverrides } from "./pipeline.ts";
