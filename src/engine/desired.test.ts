@@ -155,6 +155,21 @@ describe("resolveDesired", () => {
     expect([...same.objects.keys()]).toEqual([key("b"), key("c"), key("a")]);
   });
 
+  it("takes the objects, errors and kinds of a source that is resolved already", async () => {
+    const a = declared(object("ConfigMap", "a"));
+    const widget = declared(object("Widget", "a", { apiVersion: "x.dev/v1" }));
+    const skipped = manifest(object("ConfigMap", "skipped"));
+    const offered = await resolveDesired(input([a, widget], { mentioned: [skipped] }), CONTEXT);
+
+    const desired = await resolveDesired(input([a], { offered }), CONTEXT);
+
+    expect([...desired.objects.keys()]).toEqual(["ConfigMap/default/a"]);
+    expect(desired.objects.get("ConfigMap/default/a")).toBe(offered.objects.get("ConfigMap/default/a"));
+    expect(desired.remarks).toMatchObject([{ code: "NoMatch" }]);
+    expect([...desired.mentioned]).toEqual(["ConfigMap/default/skipped"]);
+    expect(desired.expected).toMatchObject([{ kind: "ConfigMap" }]);
+  });
+
   it("resolves an object again if its API resource has changed", async () => {
     const widget = declared(object("Widget", "a", { apiVersion: "x.dev/v1" }));
     const before = await resolveDesired(input([widget]), CONTEXT);

@@ -123,6 +123,13 @@ export interface DesiredInput {
   readonly isCaused?: DesiredSet["isCaused"];
   /** See {@link DesiredSet.releases}. Default none. */
   readonly releases?: DesiredSet["releases"];
+  /**
+   * The resolved source, if `declared` is a selection from it and from stored versions. Its objects are used as they are. Its
+   * errors and the objects that it mentions are this set's too, and its kinds are watched.
+   */
+  readonly offered?: DesiredSet | undefined;
+  /** See {@link DesiredSet.otherSecrets}. */
+  readonly otherSecrets?: DesiredSet["otherSecrets"];
 }
 
 /** An object that appears in the source but is not applied: see {@link DesiredInput.mentioned}. */
@@ -165,14 +172,16 @@ export async function resolveDesired(
   context: ResolveContext,
   previous: DesiredSet = NOTHING_DESIRED,
 ): Promise<DesiredSet> {
+  const { offered = NOTHING_DESIRED } = input;
   const remarks: SetRemark[] = [];
   const { objects, shadowed } = placeObjects(input.declared, {
     resources: await findResources(input.declared, context),
     context,
     previous,
+    offered,
     remarks,
   });
-  const mentioned = new Set<string>();
+  const mentioned = new Set(offered.mentioned);
   for (const manifest of input.mentioned) {
     for (const ref of await possibleRefs(manifest, context)) mentioned.add(refKey(ref));
   }
@@ -194,8 +203,25 @@ export async function resolveDesired(
     cause,
     isCaused: input.isCaused,
     releases,
-    remarks: reported,
+    ...(input.offered && { expected: resourcesOf(offered) }),
+    ...(input.otherSecrets && { otherSecrets: input.otherSecrets }),
+    remarks: [...lastingRemarks(offered, objects), ...newRemarks(reported, offered)],
   };
+}
+
+function resourcesOf({ objects }: DesiredSet): readonly ApiResource[] {
+  const resources = new Set(Array.from(objects.values(), ({ resource }) => resource));
+  return [...resources].filter((each) => each !== undefined);
+}
+
+/** A kind may have become served, or stopped being so, since the source was resolved. */
+function lastingRemarks({ remarks }: DesiredSet, objects: DesiredSet["objects"]): readonly SetRemark[] {
+  return remarks.filter(({ code, key }) => code !== "NoMatch" || !objects.has(key));
+}
+
+function newRemarks(remarks: readonly SetRemark[], offered: DesiredSet): readonly SetRemark[] {
+  const known = new Set(offered.remarks.map(({ code, key }) => `${code} ${key}`));
+  return remarks.filter(({ code, key }) => code === "NoMatch" || !known.has(`${code} ${key}`));
 }
 
 /** Whether the source is missing or unexpectedly empty. If so, the objects that it declared do not count as removed. */
@@ -207,13 +233,13 @@ export function isEmptySource(input: DesiredInput): boolean {
 /** Resolves the declared objects and returns them by key. Appends any problems to `remarks`. */
 function placeObjects(
   declared: readonly Declared[],
-  at: Pick<Placing, "previous"> & {
+  at: Pick<Placing, "previous" | "offered"> & {
     readonly resources: Resources;
     readonly context: ResolveContext;
     readonly remarks: SetRemark[];
   },
 ): Record<"objects" | "shadowed", ReadonlyMap<string, DesiredObject>> {
-  const { resources, context, previous, remarks } = at;
+  const { resources, context, previous, offered, remarks } = at;
   const objects = new Map<string, DesiredObject>();
   const repeated = new Map<string, DesiredObject[]>();
   // Reuse unchanged objects from the previous set. Try the one at the same position first, because both sets usually have
@@ -225,7 +251,7 @@ function placeObjects(
     const guess = known.next().value;
     const desired = isAsDeclared(guess, each, resource)
       ? guess
-      : placeOf({ declared: each, resource, previous }, context);
+      : placeOf({ declared: each, resource, previous, offered }, context);
     remarkOn(desired, remarks);
     const { key } = desired;
     const [first, others] = [objects.get(key), repeated.get(key)];
@@ -281,6 +307,7 @@ interface Placing {
   readonly declared: Declared;
   readonly resource: ApiResource | undefined;
   readonly previous: DesiredSet;
+  readonly offered: DesiredSet;
 }
 
 /** Whether an object of the previous set can be reused unchanged. */
@@ -295,7 +322,7 @@ function isAsDeclared(
   return isSame && known.isRestored === (restored !== undefined) && known.isOnlyRestored === isOnlyRestored;
 }
 
-function placeOf({ declared, resource, previous }: Placing, context: ResolveContext): DesiredObject {
+function placeOf({ declared, resource, previous, offered }: Placing, context: ResolveContext): DesiredObject {
   const { manifest, mode, restored } = declared;
   const gvk = groupVersionKindOf(manifest);
   const isClusterScoped = resource !== undefined && !resource.namespaced;
@@ -304,6 +331,8 @@ function placeOf({ declared, resource, previous }: Placing, context: ResolveCont
   const key = detach(refKey(ref));
   const before = previous.objects.get(key);
   if (isAsDeclared(before, declared, resource)) return before;
+  const ofSource = offered.objects.get(key);
+  if (isAsDeclared(ofSource, declared, resource)) return ofSource;
   return {
     key,
     ref,

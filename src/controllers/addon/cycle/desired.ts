@@ -1,5 +1,5 @@
 // Builds the engine's input from the state. Pure.
-import type { ChartRelease, Declared, DesiredInput, DesiredSet } from "../../../engine/index.ts";
+import type { ChartRelease, Declared, DesiredInput } from "../../../engine/index.ts";
 import { addonOf, type ManifestObject, ownedBy } from "../../../manifest/index.ts";
 import { digestOf, type KubeObject, parseJson, stringifyJson, UNSAVED_ANNOTATION } from "../../../object/index.ts";
 import { isFromCrds, missingNamespaces } from "../../../source/index.ts";
@@ -157,16 +157,4 @@ export function releasesOf({ state }: Situation): NonNullable<DesiredInput["rele
     releases.set(name, { id, succeededJobs: details.succeededJobs });
   }
   return releases;
-}
-
-/** Adds what only this node's files tell: their errors, their kinds, and the objects that they name without declaring them. */
-export function withFiles(desired: DesiredSet, offered: DesiredSet): DesiredSet {
-  const isKnown = new Set(offered.remarks.map(({ code, key }) => `${code} ${key}`));
-  // A kind may have become served, or stopped being so, since the files were read.
-  const remarks = [
-    ...offered.remarks.filter(({ code, key }) => code !== "NoMatch" || !desired.objects.has(key)),
-    ...desired.remarks.filter(({ code, key }) => code === "NoMatch" || !isKnown.has(`${code} ${key}`)),
-  ];
-  const expected = [...new Set(Array.from(offered.objects.values(), ({ resource }) => resource))];
-  return { ...desired, remarks, mentioned: offered.mentioned, expected: expected.filter((each) => each !== undefined) };
 }

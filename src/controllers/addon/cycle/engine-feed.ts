@@ -1,9 +1,9 @@
-import type { Declared, DesiredInput, DesiredSet, Engine, ObjectRow } from "../../../engine/index.ts";
+import type { Declared, DesiredInput, Engine, ObjectRow } from "../../../engine/index.ts";
 import type { ManifestObject } from "../../../manifest/index.ts";
 import { haveSameItems, parseRefKey, refKey } from "../../../object/index.ts";
 import { isEmptied, mustAccept, type State } from "../decide/index.ts";
 import { maskedObjects, secretManifests } from "../store/index.ts";
-import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf, withFiles } from "./desired.ts";
+import { type DesiredFacts, declaredInPart, declaredOf, namespacesOf, releasesOf } from "./desired.ts";
 import type { SetView } from "./view.ts";
 
 /** The dependencies of an {@link EngineFeed}. */
@@ -71,21 +71,13 @@ export class EngineFeed {
         cause: causeOf(),
         isCaused: (key) => view.control.setPin !== undefined || isInNewestRevision(state, this.keyOf(key)),
         releases,
+        offered,
+        otherSecrets: { secrets: () => secretManifests(view), maskedIn: (addon) => maskedObjects(view, addon) },
       };
       await engine().declare(input);
     }
     [this.#inputs, this.#state, this.#sources] = [inputs, state, sources];
     return isNew;
-  }
-
-  /** The engine's `gate`. */
-  complete(desired: DesiredSet): DesiredSet {
-    const { view } = this.#ports;
-    const otherSecrets = {
-      secrets: () => secretManifests(view),
-      maskedIn: (addon: string) => maskedObjects(view, addon),
-    };
-    return { ...withFiles(desired, view.offered), otherSecrets };
   }
 
   /** See `SetView.rowOf`. */

@@ -203,7 +203,6 @@ export class SetParts {
       ...context.engine,
       prune: { ...prune, dataSettleMs: context.mode === "daemon" ? intervalMs : 0 },
       verdicts: this.removals,
-      gate: async (desired) => this.feed.complete(desired),
       beforeDeclared: async (desired) => {
         await this.health.beforeApply(context.term(), desired);
         await this.applySet?.declaring(desired);
