@@ -145,8 +145,6 @@ export interface EngineOptions {
    * - `refuse`: fail the action.
    */
   readonly admit?: (step: Step) => "execute" | "exempt" | "leave" | "refuse";
-  /** Completes each resolved desired set. */
-  readonly gate?: (desired: DesiredSet, signal: AbortSignal) => Promise<DesiredSet>;
   /**
    * Awaited before a desired set takes effect. Use it for writes that must happen before the set's objects are applied.
    * Must not reject.

@@ -132,10 +132,7 @@ export class Engine {
     return this.#declarations.declare(input);
   }
 
-  /**
-   * Resolves the newest desired set again, and activates it. Call this if the served kinds or the result of
-   * `EngineOptions.gate` have changed.
-   */
+  /** Resolves the newest desired set again, and activates it. Call this if the served kinds have changed. */
   redeclare(): Promise<void> {
     return this.#declarations.redeclare();
   }
@@ -360,9 +357,8 @@ export class Engine {
 
     const context = { discovery: client.discovery, defaultNamespace: client.defaultNamespace };
     const previous = this.desired;
-    const resolved = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
-    const desired = (signal && (await this.#options.gate?.(resolved, signal))) ?? resolved;
-    refuseUnknownHolds(input, desired);
+    const desired = await resolveDesired(input, signal === undefined ? context : { ...context, signal }, previous);
+    refuseUnknownHolds(input);
     const changed = [...desired.objects.values()].filter((object) => previous.objects.get(object.key) !== object);
     this.#kinds.add([...changed.map(({ ref }) => groupKindKey(ref)), ...(this.#options.verdicts?.kinds ?? [])]);
     const isComplete = this.#mode === "list" && this.#search.isDone;

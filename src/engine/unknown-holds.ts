@@ -1,6 +1,6 @@
 import { KeelsonError } from "../errors/index.ts";
 
-const FIELDS = ["source", "policies", "packages", "rolledBack", "delayed", "packageHold", "upgradeHold"];
+const FIELDS = ["source", "policies", "packages", "rolledBack", "gate", "packageHold", "upgradeHold"];
 
 /** A caller without types may pass holds that the engine does not read. Ignoring them would delete what they protect. */
 export function refuseUnknownHolds(...given: readonly object[]): void {
