@@ -32,8 +32,7 @@ export async function readKeptFailures(
 ): Promise<readonly AddonStatus[]> {
   const { set, addons = [] } = report;
   const isOwn = (addon: AddonStatus, { addon: name, hook, id }: Failure): boolean =>
-    name === addon.name &&
-    (hook === undefined ? id === pinOf(report, addon)?.since : addon.message?.includes(`${hook} failed`) === true);
+    name === addon.name && (hook === undefined ? id === pinOf(report, addon)?.since : hook === addon.failedHook);
   const store = new FailureStore({ client, set, namespace: SYSTEM_NAMESPACE });
   const failures = await store.load(withTimeout(signal, WITHIN_MS));
   return addons.map((addon) => {

@@ -23,6 +23,8 @@ export interface PackageView extends PackageContent {
   readonly message?: string | undefined;
   /** The object, such as a Job, of the Helm hook that has started. */
   readonly hook?: ObjectRef | undefined;
+  /** The hook whose failure `message` reports, such as `the pre-upgrade hook Job migrate`. */
+  readonly failedHook?: string | undefined;
   readonly chart?: ChartVersion | undefined;
   /** The chart version that is not active yet, because it waits for its `pre-*` hooks or has not been rendered. */
   readonly nextChart?: ChartVersion | undefined;

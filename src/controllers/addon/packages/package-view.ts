@@ -98,8 +98,16 @@ export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView 
   };
   // A daemon waits for the files to stop changing. A command has waited already.
   const problems = facts.isBeingWritten && !facts.ports.isSinglePass ? [] : problemsOf(facts);
-  if (problems.length > 0) return { ...view, state: "failed", problems, message: describeProblem(problems[0]) };
-  return { ...view, ...progressOf(facts) };
+  if (problems.length === 0) return { ...view, ...progressOf(facts) };
+  return { ...view, state: "failed", problems, message: describeProblem(problems[0]), failedHook: failedHook(facts) };
+}
+
+/** For a package with a problem: the hook that has caused it, if any. */
+function failedHook(facts: PackageFacts): string | undefined {
+  const attempt = openAttempt(facts);
+  const stored = fittingRender(facts);
+  if (attempt?.failure === undefined || stored === undefined || errorOf(facts) !== undefined) return undefined;
+  return describeHook(cachedRender(stored, facts.ports.view.bodies), runOf(attempt, stored));
 }
 
 /** The stored render of this node's files. */

@@ -67,6 +67,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ready,
         ...stageReport(name, stage, input),
         ...(stage.stage === "hooks" && files?.hook && { hook: files.hook }),
+        ...(stage.stage === "failed" && files?.failedHook !== undefined && { failedHook: files.failedHook }),
         ...versions,
         ...(errorDigest && ["broken", "failed"].includes(state) && { errorDigest }),
         ...(held > 0 && { held }),

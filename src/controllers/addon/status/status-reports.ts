@@ -214,6 +214,8 @@ export interface AddonStatus extends Addon {
   readonly errorDigest?: string;
   /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
+  /** The hook whose failure `message` reports, such as `the pre-upgrade hook Job migrate`. */
+  readonly failedHook?: string;
   /**
    * How the Pods of a failed hook or of a rolled-back version exited. This is not stored in the status: the CLI or
    * dashboard reads it from a Secret.
