@@ -26,7 +26,7 @@ export function chartFolder(tree: PackageFiles, folder: string): PackageFiles {
     path !== "." && (rules.some((rule) => rule(path, isFolder)) || isIgnored(posix.dirname(path), true));
   return new Map(
     [...tree]
-      .filter(([path]) => path.startsWith(prefix))
+      .filter(([path]) => path.startsWith(prefix) && !path.startsWith(`${prefix}../`))
       .map(([path, file]) => [path.slice(prefix.length), file] as const)
       .filter(([path]) => path === HELMIGNORE || !isIgnored(path)),
   );

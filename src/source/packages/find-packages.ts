@@ -20,6 +20,7 @@ import {
   kustomizationIn,
   manifestsBelow,
   pathInPackage,
+  sharedValuesFiles,
   unusablePaths,
 } from "./named-paths.ts";
 import { releaseConflict } from "./release-conflict.ts";
@@ -235,8 +236,10 @@ function packageOfTree(
     packageProblem(folder, { message: "the package's files are still being written" }),
   ]);
   if (!isTree(entry)) return unsettled;
-  const own = new Map([...entry.members].filter(([path]) => path !== DESCRIPTOR_FILE && !isSharedPath(path)));
-  const problems = unusablePaths(descriptor, own).map(({ field, message }) =>
+  const values = sharedValuesFiles(descriptor.spec.valuesFiles);
+  const isOwn = (path: string): boolean => (isSharedPath(path) ? values.includes(path) : path !== DESCRIPTOR_FILE);
+  const own = new Map([...entry.members].filter(([path]) => isOwn(path)));
+  const problems = unusablePaths(descriptor, own, entry.shared?.refused).map(({ field, message }) =>
     packageProblem(folder, { line: lineOf(field), message }),
   );
   if (problems.length > 0) return invalid(folder, name, problems);

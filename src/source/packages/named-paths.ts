@@ -19,6 +19,11 @@ export function isSharedPath(path: string): boolean {
   return `${path}/`.startsWith("../");
 }
 
+/** The normalised paths in `valuesFiles` that are outside the package. */
+export function sharedValuesFiles(valuesFiles: readonly string[] = []): readonly string[] {
+  return valuesFiles.flatMap((path) => (posix.isAbsolute(path) ? [] : posix.join(path, "."))).filter(isSharedPath);
+}
+
 /** Whether a file has one of the names that kustomize looks for in a folder. */
 export function isKustomizationPath(path: string): boolean {
   return KUSTOMIZATIONS.includes(posix.basename(path));
@@ -39,7 +44,10 @@ export function isNamedBy({ spec }: Descriptor, path: string): boolean {
 export function unreadFiles(descriptor: Descriptor, files: PackageFiles): readonly string[] {
   if (descriptor.spec.chart === undefined) return [];
   return [...files.keys()].filter(
-    (path) => /(?:values[^/]*\.(?:ya?ml|json)|\.tgz|\.tar\.gz)$/i.test(path) && !isNamedBy(descriptor, path),
+    (path) =>
+      /(?:values[^/]*\.(?:ya?ml|json)|\.tgz|\.tar\.gz)$/i.test(path) &&
+      !isSharedPath(path) &&
+      !isNamedBy(descriptor, path),
   );
 }
 
@@ -78,11 +86,14 @@ function patchFiles({ patches = [] }: Descriptor["spec"]): readonly string[] {
 export function unusablePaths(
   { spec }: Descriptor,
   files: PackageFiles,
+  refused: ReadonlyMap<string, string> = new Map(),
 ): readonly { readonly field: readonly (string | number)[]; readonly message: string }[] {
   const file = (path: string): string | undefined => {
     if (!files.has(path)) return "is not a file in the package: add it, or correct the name";
     return files.get(path)?.size === 0 ? "is empty: restore it, or remove it from the descriptor" : undefined;
   };
+  const shared = (path: string): string | undefined =>
+    refused.get(path) ?? (files.has(path) ? file(path) : "is not a file in the source: add it, or correct the name");
   const chart = (path: string): string | undefined => {
     if (files.has(path)) return file(path);
     if (files.has(posix.join(path, "Chart.yaml"))) return undefined;
@@ -109,7 +120,9 @@ export function unusablePaths(
   return named.flatMap(({ field, written, check }) => {
     if (written === undefined) return [];
     const path = written.includes("://") ? undefined : pathInPackage(written);
-    const error = path === undefined ? "is not inside the package: copy it into the package's folder" : check(path);
+    const [outside] = field[0] === "valuesFiles" ? sharedValuesFiles([written]) : [];
+    const ofOwn = path === undefined ? "is not inside the package: copy it into the package's folder" : check(path);
+    const error = outside === undefined ? ofOwn : shared(outside);
     return error === undefined ? [] : [{ field: ["spec", ...field], message: `${JSON.stringify(written)} ${error}` }];
   });
 }

@@ -56,6 +56,26 @@ function built(folder: string): unknown {
   return documentsOf(output).map(nameAndData);
 }
 
+describe.skipIf(LACKS_PROGRAMS)("a chart with a shared values file", () => {
+  it.each([
+    ["../values/a.yaml", [["a", { v: "shared" }]]],
+    ["../values/missing.yaml", expect.stringContaining("is not a file in the source")],
+    ["../values/empty.yaml", expect.stringContaining("is empty")],
+    ["../../a.yaml", expect.stringContaining("is outside the source")],
+    ["/etc/hostname", expect.stringContaining("is not inside the package")],
+  ])("reads %s", async (path, expected) => {
+    const root = folderOf({
+      "site/keelson.yaml": descriptor({ chart: ".", valuesFiles: [path] }),
+      "site/Chart.yaml": "{apiVersion: v2, name: a, version: 1.0.0}",
+      "site/templates/a.yaml": configMap("a", "{{ .Values.v }}"),
+      "values/a.yaml": "v: shared\n",
+      "values/empty.yaml": "",
+    });
+
+    expect(await rendered(root)).toEqual(expected);
+  });
+});
+
 describe.skipIf(LACKS_PROGRAMS)("a kustomization with shared files", () => {
   it.each([
     "resources: [../../base/]\nnamePrefix: s-",

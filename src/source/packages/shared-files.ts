@@ -1,11 +1,12 @@
-// Finds the files outside a package that its kustomizations refer to, such as a base that several overlays share.
+// Finds the files outside a package that it refers to: values files, and what its kustomizations name, such as a base.
 import { posix } from "node:path";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
-import { ENVIRONMENTS_FOLDER } from "../directory/file-rules.ts";
+import { DESCRIPTOR_FILE, ENVIRONMENTS_FOLDER } from "../directory/file-rules.ts";
 import { FileError, type FileSystem } from "../directory/file-system.ts";
 import { exceededLimits, type ScannedTree } from "../directory/package-tree.ts";
+import { parseDescriptor } from "./descriptor.ts";
 import { readKustomization } from "./kustomization-files.ts";
-import { isKustomizationPath, isSharedPath } from "./named-paths.ts";
+import { isKustomizationPath, isSharedPath, sharedValuesFiles } from "./named-paths.ts";
 
 type TreeFile = ScannedTree["files"][number];
 
@@ -36,19 +37,28 @@ export function withSharedFiles(fileSystem: FileSystem, tree: ScannedTree, folde
     }
   };
   const roots = tree.files.filter(({ path }) => isKustomizationPath(path));
-  if (tree.errors.length > 0 || !roots.some((root) => MAY_LEAVE.test(Buffer.from(bytesOf(root)).toString())))
-    return tree;
+  const values = tree.files
+    .filter(({ path }) => path === DESCRIPTOR_FILE)
+    .flatMap((each) => valuesNamedBy(bytesOf(each)));
+  const mayLeave = values.length > 0 || roots.some((root) => MAY_LEAVE.test(Buffer.from(bytesOf(root)).toString()));
+  if (tree.errors.length > 0 || !mayLeave) return tree;
   const found = new Map<string, TreeFile | string | undefined>(tree.files.map((file) => [file.path, file]));
   const get = (path: string): { size: number; derive: <T>(compute: (bytes: Uint8Array) => T) => T } | undefined => {
     if (isSharedPath(path) && !found.has(path)) found.set(path, sharedFile(fileSystem, path, folders));
     const file = found.get(path);
     return typeof file === "object" ? { size: file.stat.size, derive: (compute) => compute(bytesOf(file)) } : undefined;
   };
+  for (const path of values) get(path);
   const lookup = { get, has: (path: string) => get(path) !== undefined, keys: () => [] };
   const resources = new Set(roots.flatMap(({ path }) => [...readKustomization(lookup, path).resources]));
   const files = [...found.values()].filter((file) => typeof file === "object");
   const refused = new Map([...found].flatMap(([path, why]) => (typeof why === "string" ? [[path, why]] : [])));
   return { ...tree, files, errors: exceededLimits(files), shared: { resources, refused } };
+}
+
+function valuesNamedBy(descriptor: Uint8Array): readonly string[] {
+  const parsed = Buffer.from(descriptor).includes("..") ? parseDescriptor(descriptor) : undefined;
+  return parsed?.kind === "valid" ? sharedValuesFiles(parsed.descriptor.spec.valuesFiles) : [];
 }
 
 /** Returns the file, or why it must not be used. Undefined if the path is missing or a folder. */
