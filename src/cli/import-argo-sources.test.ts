@@ -168,7 +168,7 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
     await site.application("app", { path: "chart", helm }, { runs, metadata: { namespace: "team" } });
 
     expect((await site.imported()).of("app")).toMatchObject(TAKES_OVER);
-    expect(site.written("app/values/1.yaml")).toContain("# Why it is so.");
+    expect(site.written("app/keelson.yaml").match(/\S*env\/.*/g)).toEqual(["../../env/2.yaml", "../../env/1.yaml"]);
   });
 
   it("writes no secret value in clear text, wherever it comes from", async () => {

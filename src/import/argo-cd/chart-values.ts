@@ -2,11 +2,11 @@
 
 import { posix } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
-import { equalJson, fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
+import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
 import type { AddedFile } from "../../operations/index.ts";
 import { isEncrypted } from "../../operations/index.ts";
 import { wholeNumbersIn } from "../../render/index.ts";
-import { mergeValues, parseTargetPath, valueIn, withTarget } from "../../source/index.ts";
+import { isBlankFile, mergeValues, parseTargetPath, valueIn, withTarget } from "../../source/index.ts";
 import type { SecretTest } from "../credentials.ts";
 import { isEmpty, valuesFile } from "../draft-files.ts";
 import { parseValues } from "../values-text.ts";
@@ -15,6 +15,8 @@ import type { NamedFile } from "./value-files.ts";
 /** A file of values in the package. The `values` of an encrypted one are unknown, and so empty. */
 export interface Layer extends AddedFile {
   readonly values: JsonObject;
+  /** It stays where it is in the repository, so the package has no copy. */
+  readonly isShared?: boolean;
 }
 
 /** An argument of `helm --set`, `--set-string` or `--set-file`. */
@@ -30,15 +32,17 @@ export interface Values {
   readonly integers: readonly string[];
 }
 
-/** The copies of the values files, and then `values.yaml` with the Application's own values and parameters. */
+/** The values files or their copies, and then `values.yaml` with the Application's own values and parameters. */
 export function valuesOf(files: readonly NamedFile[], inline: JsonObject, parameters: readonly Parameter[]): Values {
   const names = files.map(({ shown }) => posix.parse(shown).name.replace(/[^\w.-]|^\./g, "_"));
-  const copies = files.flatMap(({ shown, bytes }, at) => {
+  const copies = files.flatMap(({ shown, bytes, original }, at): readonly Layer[] => {
     const isUnique = names.filter((name) => name === names[at]).length === 1 && names[at] !== "keelson";
     const path = `values/${isUnique ? "" : `${at + 1}-`}${names[at]}.yaml`;
     const values = parseValues(bytes);
     if (values === undefined) throw new KeelsonError("InvalidYaml", `${shown} is no YAML mapping: correct it`);
-    return isEmpty(values) ? [] : { path, bytes, values: isEncrypted(bytes) ? {} : values };
+    const layer = { path, bytes, values: isEncrypted(bytes) ? {} : values };
+    if (original !== undefined && !isBlankFile(bytes)) return [{ ...layer, path: original, isShared: true }];
+    return isEmpty(values) ? [] : [layer];
   });
   const fromFiles = copies.map(({ values }) => values).reduce(mergeValues, {});
   // Helm applies the flags in this order. A parameter may change one item of a list from a file.
@@ -46,7 +50,9 @@ export function valuesOf(files: readonly NamedFile[], inline: JsonObject, parame
     .flatMap((flag) => parameters.filter((each) => each.flag === flag))
     .map(targetOf);
   const all = targets.reduce(withTarget, mergeValues(fromFiles, inline));
-  const own = filtered(all, (value, keys) => !equalJson(keys.reduce<unknown>(fieldOf, fromFiles), value));
+  // The Application's own values also win over a later edit of a file.
+  const written = targets.reduce(withTarget, inline);
+  const own = filtered(all, (_, keys) => keys.reduce<unknown>(fieldOf, written) !== undefined);
   const ofParameters = wholeNumbersIn(targets.reduce(withTarget, {})).map(({ path }) => path);
   return { layers: [...copies, { ...valuesFile("values.yaml", own), values: own }], integers: ofParameters };
 }

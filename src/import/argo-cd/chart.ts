@@ -21,7 +21,7 @@ import type { Source } from "./application.ts";
 import { type Layer, type Parameter, valuesOf } from "./chart-values.ts";
 import { splitSecrets } from "./secret-values.ts";
 import { type Building, type Built, expanded, type Folder, publicTestOf } from "./source.ts";
-import { filesOf, filesOfArchive, type Start, ValueFiles } from "./value-files.ts";
+import { filesOfArchive, filesOfClone, type Start, ValueFiles } from "./value-files.ts";
 
 /** A chart in the package. */
 interface Chart {
@@ -66,7 +66,14 @@ export async function buildChart(building: Building, folder: Folder | undefined)
         ...(helm.skipCrds === true && { crds: "Skip" }),
         ...(helm.skipSchemaValidation === true && { schemaValidation: "Skip" }),
       },
-      files: [...new Map([...chart.files, ...own].map(({ path, bytes }) => [path, { path, bytes }])).values()],
+      files: [
+        ...new Map(
+          [...chart.files, ...own.filter(({ isShared }) => !isShared)].map(({ path, bytes }) => [
+            path,
+            { path, bytes },
+          ]),
+        ).values(),
+      ],
       secretValues,
     };
   };
@@ -86,13 +93,20 @@ export async function buildChart(building: Building, folder: Folder | undefined)
     };
     return splitSecrets(files, { manifests, isPublic, draftOf: withSpec }, building.tools);
   };
+  const copies = layers.slice(0, -1).flatMap(({ path, isShared }) => (isShared ? [] : path));
   const copied =
-    layers.length > 1 ? ["its values files are copied to values/: edits of the originals no longer count"] : [];
+    copies.length === 0
+      ? []
+      : [`these values files are copies, and edits of the originals no longer count: ${copies.join(", ")}`];
   return { draft: draftOf(layers, {}), withoutSecrets: split, notes: [...chart.notes, ...reader.notes, ...copied] };
 }
 
-async function copy({ root, path, placing }: Folder): Promise<Chart> {
-  return { ...(await placeChart(join(root.top, path), placing)), start: { files: filesOf(root), folder: path } };
+async function copy(folder: Folder): Promise<Chart> {
+  const { root, path, placing } = folder;
+  return {
+    ...(await placeChart(join(root.top, path), placing)),
+    start: { files: filesOfClone(folder, path), folder: path },
+  };
 }
 
 function download({ source: { spec, revision }, tools }: Building): Promise<Chart> {

@@ -39,10 +39,13 @@ export async function splitSecrets(
   const inChart = valuesFilesIn(chart, named);
   const defaults = inChart.filter(({ path }) => path === `${chart.path}/values.yaml`);
   const values = [...defaults, ...layers].map((each) => each.values).reduce(mergeValues, {});
+  // A shared file discloses nothing new, and a copy of its value would hide its later edits.
+  const isShared = (keys: readonly string[]): boolean =>
+    layers.findLast((each) => keys.reduce<unknown>(fieldOf, each.values) !== undefined)?.isShared === true;
   const without = (isSecret: SecretTest): Draft =>
     draftOf(
-      [...inChart, ...layers].map((each) => withoutSecrets(each, isSecret)),
-      filtered(values, isSecret),
+      [...inChart, ...layers].map((each) => (each.isShared ? each : withoutSecrets(each, isSecret))),
+      filtered(values, (value, keys) => !isShared(keys) && isSecret(value, keys)),
     );
   const maybe = secretTest({ manifests, values, known: [], isPublic });
   const draft = without(maybe);

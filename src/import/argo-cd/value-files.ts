@@ -1,11 +1,12 @@
 // Finds the files that a chart's `valueFiles` and `fileParameters` name.
 
-import { posix } from "node:path";
+import { posix, relative } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { downloadFile, downloading, withoutCredentials } from "../../operations/index.ts";
 import { globOf } from "../../source/index.ts";
+import { isInside, realPathOf } from "../clone.ts";
 import { listAt, textAt, valueAt } from "../declaration.ts";
-import { type Building, expanded, folderOf } from "./source.ts";
+import { type Building, expanded, type Folder, folderOf } from "./source.ts";
 
 /** The schemes of helm-secrets. What follows them is a file that sops has encrypted. */
 const ENCRYPTED = /^(?:secrets|sops):\/\/|^secrets\+[\w-]+:\/\/[^?]*\?/;
@@ -18,6 +19,8 @@ export interface Files {
   read(path: string): Buffer;
   /** The files below a folder, relative to it. */
   below(folder: string): readonly string[];
+  /** How the package names a file that it can read where it is. */
+  originalOf?(path: string): string | undefined;
 }
 
 /** Where relative paths start. */
@@ -30,6 +33,8 @@ export interface Start {
 export interface NamedFile {
   readonly shown: string;
   readonly bytes: Buffer;
+  /** See {@link Files.originalOf}. */
+  readonly original?: string | undefined;
 }
 
 /** Reads the files of one chart. */
@@ -54,6 +59,10 @@ export class ValueFiles {
     for (const written of listAt(spec, "helm.valueFiles")) {
       const files = await this.#resolve(String(written));
       if (files.length === 0 && !isOptional) throw missing(String(written));
+      if (files.length === 0 || files.some(({ isMatch }) => isMatch))
+        this.notes.add(
+          `if you add a file for ${withoutCredentials(String(written))}, also add it to the package's valuesFiles`,
+        );
       found.push(...files);
     }
     const named = new Set(found.filter(({ isMatch }) => !isMatch).map(({ shown }) => shown));
@@ -81,14 +90,18 @@ export class ValueFiles {
     }
     let { files, folder } = this.#chart;
     if (ref !== undefined) {
-      const { root, notes, placing } = await folderOf(ref, ".", tools);
-      this.hasForeign ||= placing.copies;
-      for (const note of notes) this.notes.add(note);
-      files = filesOf(root);
+      const found = await folderOf(ref, ".", tools);
+      this.hasForeign ||= found.placing.copies;
+      for (const note of found.notes) this.notes.add(note);
+      files = filesOfClone(found);
     }
     // An absolute path starts at the root of the repository.
     const path = posix.join(text.startsWith("/") ? "." : folder, text);
-    const fileAt = (each: string): NamedFile => ({ shown: files.shown(each), bytes: files.read(each) });
+    const fileAt = (each: string): NamedFile => ({
+      shown: files.shown(each),
+      bytes: files.read(each),
+      original: files.originalOf?.(each),
+    });
     const fixed = /^(.*?)[^/]*[*?[]/s.exec(path)?.[1];
     if (fixed === undefined) return files.has(path) ? [fileAt(path)] : [];
     const pattern = globOf(path, "valueFiles");
@@ -100,8 +113,19 @@ export class ValueFiles {
   }
 }
 
+/** The package reads the files of its own repository where they are, except those in a chart that it has a copy of. */
+export function filesOfClone({ root, placing }: Folder, chart?: string): Files {
+  const isCopied = (path: string): boolean =>
+    placing.copies || (chart !== undefined && isInside(posix.join("/", path), posix.join("/", chart)));
+  return {
+    ...filesOf(root),
+    originalOf: (path) =>
+      isCopied(path) ? undefined : relative(realPathOf(placing.folder), posix.join(root.top, path)),
+  };
+}
+
 /** The files of a clone. As in Argo CD's patterns, those of a folder come before those of its sub-folders. */
-export function filesOf(root: Pick<Files, "shown" | "has" | "read"> & Listable): Files {
+function filesOf(root: Pick<Files, "shown" | "has" | "read"> & Listable): Files {
   return {
     shown: (path) => root.shown(path),
     has: (path) => root.has(path),
