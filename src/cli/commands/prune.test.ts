@@ -50,7 +50,8 @@ describe("a confirmation", () => {
     const ran = await made.run(`prune --confirm ${digest}`);
 
     expect(ran).toMatchObject({ code: 3, err: expect.stringContaining("their reasons have changed") });
-    expect([digest, (await heldIn(made)).digest]).toEqual([before.fullDigest, before.digest]);
+    expect([before.digest, before.fullDigest, before.addons?.[0]?.digest]).toEqual([digest, digest, digest]);
+    expect((await made.run(`prune --confirm ${digest.slice(0, -8)}`)).code).toBe(3);
     await made.run("apply DIR");
     expect(await made.data("a")).toBeDefined();
   });
@@ -98,7 +99,7 @@ describe("a confirmation", () => {
     expect((await heldIn(made)).objects).toEqual([]);
   });
 
-  it("is stored with the digest that earlier releases compute", async () => {
+  it("is stored under the id of its objects", async () => {
     const made = await removed({ "a.yaml": map("a", MISTYPED) });
 
     await made.run("prune --yes");
@@ -108,7 +109,7 @@ describe("a confirmation", () => {
       name: namesOf("").controlConfigMap,
     });
     const { digest } = JSON.parse(String(fieldOf(fieldOf(control, "data"), "prune-confirm.json")));
-    expect([digest, digest]).toEqual([(await heldIn(made)).digest, expect.stringMatching(/^v1:[0-9a-f]{32}$/)]);
+    expect(digest).toBe((await heldIn(made)).digest?.slice(0, 35));
   });
 });
 

@@ -18,26 +18,12 @@ interface Listing extends Pick<StatusReport, "files"> {
 
 /** Returns the add-ons that the status report lists, with failed add-ons first. */
 export function addonsOf(report: Listing): readonly AddonStatus[] {
-  const addons = report.addons ?? addonsOfFiles(report);
+  const { addons = [] } = report;
   return byUrgency([...addons.filter(isSpecial), ...addons.filter((addon) => !isSpecial(addon))]);
 }
 
 function isSpecial({ stage = "current" }: AddonStatus): boolean {
   return stage !== "current";
-}
-
-/**
- * Derives the add-ons from the status's list of files. Needed if an earlier Keelson release wrote the status, because such
- * a status does not list add-ons.
- */
-function addonsOfFiles({ files = [] }: Pick<StatusReport, "files">): readonly AddonStatus[] {
-  return [...filesByAddon(files)].map(([name, own]) => {
-    const sum = (key: "objects" | "converged" | "ready"): number => own.reduce((total, file) => total + file[key], 0);
-    const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
-    const state = byUrgency(own)[0]?.state ?? "ready";
-    const facts = { asDeclared: converged === objects && state !== "broken", healthy: ready === objects };
-    return { name, state, objects, converged, ready, ...facts };
-  });
 }
 
 function filesByAddon(files: NonNullable<StatusReport["files"]>): ReadonlyMap<string, typeof files> {

@@ -135,11 +135,22 @@ describe("printPlan", () => {
   it("lists held objects, and how to confirm their deletion", () => {
     const object = { group: "", kind: "ConfigMap", namespace: "a", name: "b" };
     const objects = [
-      { object, uid: "1", reason: "the directory was empty", confirmable: true },
-      { object: { ...object, name: "c" }, uid: "2", reason: "its label is mistyped", confirmable: false },
+      { object, uid: "1", reason: "the directory was empty", confirmable: true, findings: [0] },
+      {
+        object: { ...object, name: "c" },
+        uid: "2",
+        reason: "its label is mistyped",
+        confirmable: false,
+        findings: [1],
+      },
     ];
+    const findings = objects.map(({ reason: message, confirmable }) => ({
+      rule: "r",
+      effect: confirmable ? ("wait" as const) : ("keep" as const),
+      message,
+    }));
 
-    expect(printed({ steps: [{ ...step, action: "hold" }], held: { digest: "d1", objects } })).toBe(
+    expect(printed({ steps: [{ ...step, action: "hold" }], held: { digest: "d1", objects, findings } })).toBe(
       [
         "Removed from the source, and not deleted:",
         "  the directory was empty",

@@ -83,10 +83,8 @@ export function describeHeld(held: HeldReport): readonly string[] {
   return [
     ...reasons.map(({ cause, outcomes }) => {
       const all = outcomes.flatMap(({ items }) => items);
-      // Each outcome tells the user what will happen to some objects. Outcomes are derived from `held.findings`, the results
-      // of the prune rules. Earlier Keelson releases wrote no `findings`, so print no outcomes if they are missing.
       const short = withOneWait(outcomes);
-      const reported = (held.findings?.length ? short : []).map(({ label, items }) =>
+      const reported = short.map(({ label, items }) =>
         short.length > 1 ? `${label}: ${describeItems(items)}` : label,
       );
       return [

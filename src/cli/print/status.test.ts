@@ -78,7 +78,9 @@ const platform: StatusReport = {
       addon: "my web/",
       reason: "its file is empty",
       confirmable: true,
+      findings: [0],
     })),
+    findings: [{ rule: "doubtful-source", effect: "wait", message: "its file is empty" }],
   },
 };
 
@@ -224,16 +226,6 @@ it.each([
   const texts = parts.map((part) => printStatus({ ...platform, ...part }, plain, { now }));
 
   expect(texts.map((text) => /keelson kubeconfig .* keelson rbac/.test(text))).toEqual(parts.map(() => isSuggested));
-});
-
-it("adds up the files in the status of an earlier release", () => {
-  const { addons: _, ...older } = platform;
-  const files = [
-    { file: "dns/a.yaml", state: "waiting", objects: 2, converged: 2, ready: 1 },
-    { file: "dns/b.yaml", state: "ready", objects: 2, converged: 2, ready: 2 },
-  ] as const;
-
-  expect(printStatus({ ...older, files }, plain, { now })).toMatch(/^dns\/ +- +not ready +3\/4 /m);
 });
 
 it("shows the progress of unfinished add-ons first, within the terminal, and erases it", () => {

@@ -80,7 +80,8 @@ describe("printConfirm", () => {
     [
       {
         digest: "d",
-        released: [{ object: dns, uid: "1", reason: "empty directory", confirmable: true }],
+        released: [{ object: dns, uid: "1", reason: "empty directory", confirmable: true, findings: [0] }],
+        findings: [{ rule: "doubtful-source", effect: "confirm", message: "empty directory" }],
       } as ConfirmReport,
       "Confirmed; the daemon or the next apply deletes:\n  empty directory\n    Confirmed:\n      ConfigMap kube-system/dns\n",
     ],

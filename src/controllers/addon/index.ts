@@ -43,6 +43,7 @@ export {
 export * from "./desired/index.ts";
 export { checkFix, commandLine, type NextCommand, retry, seeVersions } from "./explain/index.ts";
 export * from "./health/index.ts";
+export { findOlderStatus, type OlderStatus, olderStatusIn } from "./migration/index.ts";
 export * from "./packages/index.ts";
 export { hasPasswordsForData } from "./packages/passwords.ts";
 export { valuesOfAddon } from "./reconcile/addon-preview.ts";

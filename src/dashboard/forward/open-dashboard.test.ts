@@ -101,7 +101,7 @@ describe("keelson dashboard", () => {
     await createNamespace("keelson-system");
     const pod = { metadata: { ...POD, name: "addons-a" }, spec: { containers: [CONTAINER] } };
     await create("/api/v1/namespaces/keelson-system/pods", pod);
-    const data = { "status.json": JSON.stringify({ instance: "addons-a_1_x" }) };
+    const data = { "status.json": JSON.stringify({ instance: "addons-a_1_x", generation: 1, held: { objects: [] } }) };
     await create("/api/v1/namespaces/keelson-system/configmaps", { metadata: { name: "keelson-status" }, data });
 
     expect(await forwardedBy({ isSriov: false })).toContain("pod/addons-a");

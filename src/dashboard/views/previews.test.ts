@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type AddonView, heldDigest } from "../../controllers/addon/index.ts";
+import { type AddonView, heldReport } from "../../controllers/addon/index.ts";
 import { engineStatus, kept } from "../../controllers/addon/samples.case.ts";
 import type { PlanReport, StepReport } from "../../operations/index.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
@@ -53,7 +53,7 @@ it("shows all that a long prune deletes: the CRD first, and the rest by name or 
   const held = [...many, kept("z", { live: { ...kept("z").live, ref: CRD } })];
   const view = { engine: { status: () => engineStatus({ kept: held }) } } as unknown as AddonView;
 
-  const { summary, steps, warnings } = previewPrune(view, heldDigest(held) ?? "");
+  const { summary, steps, warnings } = previewPrune(view, heldReport(held).digest ?? "");
 
   expect(summary).toContain("601 objects");
   expect(steps[0]?.object).toEqual(nameOf(CRD));

@@ -5,10 +5,9 @@ import {
   DATA_WARNINGS,
   describeItem,
   explainRemovals,
-  heldDigest,
   heldReport,
+  listIdOf,
   type PinReport,
-  shortDigestOf,
   shownIn,
 } from "../../controllers/addon/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
@@ -41,7 +40,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
   const confirmation = confirmationOf(held, digest);
   if (confirmation === undefined)
     return refusal(
-      heldDigest(kept) === undefined
+      held.digest === undefined
         ? "Nothing is held any more."
         : "The list of held objects has changed: close this dialog and review it again.",
     );
@@ -78,7 +77,7 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
 /** Builds the confirmation to store once a user has accepted the preview. `given` is the confirmed digest. Pure. */
 export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: string): Confirmed {
   const { kept, failures, waiting } = engine.status();
-  const [digest, covered] = [shortDigestOf(given), confirmationOf(heldReport(kept, failures, waiting), given)];
+  const [digest, covered] = [listIdOf(given), confirmationOf(heldReport(kept, failures, waiting), given)];
   return { digest, shown: { [digest]: (covered && shownIn(covered)) ?? [] } };
 }
 

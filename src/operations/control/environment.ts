@@ -1,7 +1,5 @@
-import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import {
-  askForAnswer,
   formatEnvironment,
   namesOf,
   olderNodes,
@@ -11,7 +9,7 @@ import {
 import { KeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts } from "../history/history-ports.ts";
-import { findStatus } from "../status/stored-status.ts";
+import { rejectOlderDaemon } from "../status/stored-status.ts";
 
 /** The result of `keelson environment`. `environment` and `previous` have the format of the `--environment` flag. */
 export interface EnvironmentReport {
@@ -52,12 +50,10 @@ export function environment(
  */
 async function rejectOlderRelease(ports: HistoryPorts): Promise<void> {
   const { client, set, signal } = ports;
-  const { names, report } = await findStatus(ports);
-  const isOlder = report?.leader !== undefined && report.environment === undefined;
-  const leads = isOlder && (await askForAnswer({ client, clock: systemClock, names }, signal)) !== false;
-  const older = leads ? [report.instance] : await olderNodes(client, namesOf(set), signal);
+  await rejectOlderDaemon(ports);
+  const older = await olderNodes(client, namesOf(set), signal);
   if (older.length === 0) return;
   const stale = `; if a node no longer runs Keelson, remove its entry with kubectl edit configmap ${namesOf(set).nodesConfigMap} -n keelson-system`;
-  const message = `nothing was changed: ${older.join(", ")} ${older.length === 1 ? "runs" : "run"} a release of Keelson that does not know environments: upgrade it first${leads ? "" : stale}`;
+  const message = `nothing was changed: ${older.join(", ")} ${older.length === 1 ? "runs" : "run"} a release of Keelson that does not know environments: upgrade it first${stale}`;
   throw new KeelsonError("Refused", message);
 }

@@ -90,7 +90,7 @@ async function isThere(ports: HistoryPorts, resource: ApiResource, ref: ObjectRe
   return (await declaredIn(ports)).has(refKey(ref));
 }
 
-/** An add-on that is a single file is paused by its file name, which daemons of earlier releases understand too. */
+/** An add-on that is a single file is paused by its file name. */
 function addonTarget(addon: string): PauseTarget {
   return MANIFEST_NAME.test(addon) ? { kind: "file", file: addon } : { kind: "addon", addon };
 }

@@ -1,15 +1,15 @@
 import type { Settings } from "../../config/index.ts";
-import type { Control, Covered, HeldReport, StatusReport } from "../../controllers/addon/index.ts";
+import type { Control, Covered, HeldReport } from "../../controllers/addon/index.ts";
 import {
   confirmationOf,
   confirmedDigest,
   decodeState,
-  fullDigestOf,
+  isListed,
+  listIdOf,
   namesOf,
   parseControl,
   readOwn,
   STATE_KEY,
-  shortDigestOf,
   shownIn,
   staleConfirmation,
   writeConfirmation,
@@ -21,7 +21,6 @@ import { withClient } from "../../setup/index.ts";
 import { isoOf, requestOf } from "../history/history-ports.ts";
 import { statusOfAddon } from "../status/addon-status.ts";
 import { readStatus } from "../status/status.ts";
-import { rejectOlderDaemon } from "../status/stored-status.ts";
 import type { ConfirmReport } from "./reports.ts";
 
 /** The result of confirming a digest, including all objects that will be deleted. */
@@ -39,44 +38,27 @@ export async function confirmPrune(
 ): Promise<Confirmation> {
   return withClient(settings, io, async (client) => {
     const { signal } = io;
-    await rejectOlderDaemon({ client, set: settings.set, signal });
     const status = await readStatus(client, settings, io);
     const { held } = addon === undefined ? status : statusOfAddon(status, addon);
     const covered = confirmationOf(held, digest);
     if (covered === undefined)
       throw isListed(held, digest) ? otherReasons(digest) : staleConfirmation(digest, held.digest);
-    if (covered.change === undefined) rejectUnlisted(status);
+    const id = listIdOf(digest);
     const { by, now } = await requestOf(client, io);
     const earlier = await storedConfirmation(client, { set: settings.set, now, signal });
     // The cluster stores a single confirmation with a list of digests, and this write replaces it. Keep the earlier digests
     // whose deletions or changes are still pending. For example, without a daemon they wait for the next `keelson apply`.
-    const pending = (earlier?.digest.split(" ") ?? []).filter(
-      (each) => status.held.addons && each !== covered.digest && isListed(status.held, each),
-    );
-    const reasons = [...pending.map((each) => [each, earlier?.shown?.[each]]), [covered.digest, shownIn(covered)]];
-    const confirmed = { digest: [...pending, covered.digest].join(" "), shown: Object.fromEntries(reasons) };
+    const pending = (earlier?.digest.split(" ") ?? []).filter((each) => each !== id && isListed(status.held, each));
+    const reasons = [...pending.map((each) => [each, earlier?.shown?.[each]]), [id, shownIn(covered)]];
+    const confirmed = { digest: [...pending, id].join(" "), shown: Object.fromEntries(reasons) };
     await writeConfirmation(client, namesOf(settings.set), { ...confirmed, at: isoOf(now), by, signal });
     return covered;
   });
 }
 
-function isListed(held: HeldReport, digest: string): boolean {
-  return confirmationOf(held, shortDigestOf(digest)) !== undefined;
-}
-
 function otherReasons(digest: string): KeelsonError {
   const message = `prune --confirm ${digest}: the same objects are held, but their reasons have changed; nothing was deleted: review the list with keelson prune`;
   return new KeelsonError("Refused", message);
-}
-
-/**
- * Throws if confirming the digest could delete objects that the user has not seen. This can happen if an earlier Keelson
- * release wrote the status: it truncated a long list of objects to prune, but its digest covered the whole list.
- */
-function rejectUnlisted({ instance, held, leftOut }: StatusReport): void {
-  if (leftOut?.held === undefined || held.leftOut !== undefined) return;
-  const message = `the status does not list ${leftOut.held} held objects that the digest may cover: upgrade Keelson on ${instance}, or run keelson apply of this release, and review the list again; nothing was deleted`;
-  throw new KeelsonError("Refused", message);
 }
 
 async function storedConfirmation(
@@ -94,7 +76,7 @@ async function storedConfirmation(
 }
 
 /**
- * The confirmations that `keelson prune` asks for, each with its full digest. Pure. They are in this order:
+ * The confirmations that `keelson prune` asks for. Pure. They are in this order:
  * 1. Deleting objects that Keelson applied.
  * 2. Deleting objects that Keelson never applied.
  * 3. Each add-on's blocked changes, such as a CRD update that would drop values stored in custom resources.
@@ -102,8 +84,7 @@ async function storedConfirmation(
 export function confirmationsOf(held: HeldReport): readonly Confirmation[] {
   const changes = (held.changes ?? []).map(({ digest, addonDigest = digest }) => addonDigest);
   const digests = new Set([held.digest, held.foreignDigest, ...changes]);
-  const offered = [...digests].flatMap((digest) => (digest === undefined ? [] : (confirmationOf(held, digest) ?? [])));
-  return offered.map((each) => ({ ...each, digest: fullDigestOf(held, each.digest) }));
+  return [...digests].flatMap((digest) => (digest === undefined ? [] : (confirmationOf(held, digest) ?? [])));
 }
 
 /**
@@ -119,6 +100,6 @@ export function unaskedDigest(held: HeldReport, addon: string | undefined): stri
     const message = `--yes could mean the held changes of ${addon}, or the deletion of its CRDs, Namespaces and volumes; nothing was confirmed: run one of the listed commands`;
     throw new KeelsonError("Refused", message);
   }
-  if (digest !== undefined) return fullDigestOf(held, digest);
+  if (digest !== undefined) return digest;
   return addon === undefined ? undefined : (change?.addonDigest ?? change?.digest);
 }

@@ -62,7 +62,7 @@ export async function requestResume(ports: HistoryPorts, { by, now }: Request, g
 /** The name under which a renamed add-on is pinned; `text` if there is none. */
 function formerName(set: HistorySet | undefined, text: string, pins: readonly Pin[]): string {
   const awaited = set && awaitedBy(set.situation, text);
-  const pin = pins.find(({ addon, aliases = [] }) => addon === awaited || findAddon(text, aliases) !== undefined);
+  const pin = pins.find(({ addon }) => addon === awaited);
   return pin?.addon ?? text;
 }
 

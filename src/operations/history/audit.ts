@@ -67,8 +67,7 @@ async function clusterPart(
   );
   if (report === undefined || (await isWrittenHere(settings, report))) return undefined;
   const { instance, journal, recent = [], files = [] } = report;
-  // Include the last change and the last drift of each file, because older Keelson versions write no `recent` list to the
-  // status.
+  // A file's last change may be older than the entries of `recent`.
   const notes = [
     ...recent,
     ...[report, ...files].flatMap(({ lastChange, lastDrift }) => [lastChange ?? [], lastDrift ?? []].flat()),

@@ -30,7 +30,7 @@ export async function readHistory(ports: HistoryPorts, text?: string, status?: S
     return { revisions: set.revisions.list(pinned), ...reportOf(pins.map(pinReport)) };
   }
   const subject = addonWithHistory(set, text);
-  const own = pins.filter(({ addon, aliases }) => addon === subject.name || aliases?.includes(subject.name));
+  const own = pins.filter(({ addon }) => addon === subject.name);
   return {
     addon: subject.name,
     revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, signal: ports.signal }),

@@ -1,7 +1,6 @@
 import type { Settings } from "../../config/index.ts";
 import { namesOf, type PinReport, pinReport, rollbackTarget, writePin } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import { addonOf } from "../../manifest/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
@@ -42,14 +41,7 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
     throw new KeelsonError("Refused", message, { object: `revision ${revision}` });
   }
   const effect = await readEffect(ports, set, { addon, target });
-  const former =
-    addon === undefined ? undefined : contents.map(({ manifest: { owner: _, ...asRead } }) => addonOf(asRead))[0];
-  // A daemon of an earlier release knows an add-on by the name that it had in the revision.
-  const names =
-    set.isImported && addon !== undefined && former !== addon
-      ? { addon: former ?? addon, aliases: [addon] }
-      : { addon };
-  await writePin(client, namesOf(ports.set), { ...names, revision, by, at: isoOf(now), reason, signal });
+  await writePin(client, namesOf(ports.set), { addon, revision, by, at: isoOf(now), reason, signal });
   const version = addon && (target.charts?.[addon]?.version ?? versionInRevision(target, addon));
   return {
     ...pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) }),

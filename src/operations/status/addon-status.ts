@@ -5,16 +5,12 @@ import {
   isData,
   type StatusReport,
   sizeOf,
-  withFullDigest,
 } from "../../controllers/addon/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "./addon-name.ts";
 
-/**
- * The add-on that a status entry belongs to. Older releases wrote no add-on name, so it is then derived from the entry's
- * file.
- */
+/** The add-on that a status entry belongs to. An entry about a file names only that file. */
 export function addonOfItem({ addon, file }: { readonly addon?: string; readonly file?: string }): string | undefined {
   return addon ?? (file === undefined || file === "" ? undefined : addonOfFile(file));
 }
@@ -25,10 +21,7 @@ export function addonsIn({ addons = [], files = [], objects, held, pins = [] }: 
   return [...addons.map(({ name }) => name), ...items.flatMap((item) => addonOfItem(item) ?? [])];
 }
 
-/**
- * Translates the add-on name that a user typed to the name in the status. The two differ if a rollback pins the add-on and
- * it was renamed in the source, because the status of an earlier release then has only the former name.
- */
+/** The name under which the status lists an add-on. One that is renamed while it is pinned or paused keeps its former name. */
 export function listedName(report: StatusReport | undefined, text: string): string {
   if (report === undefined || findAddon(text, addonsIn(report)) !== undefined) return text;
   return report.addons?.find(({ renamedTo = [] }) => findAddon(text, renamedTo) !== undefined)?.name ?? text;
@@ -45,13 +38,12 @@ export function heldOfAddon(held: HeldReport, addon: string): HeldReport {
     ...(findings !== undefined && [...objects, ...more, ...waiting].some(isOwn) && { findings }),
   };
   const listed = addons?.find(isOwn);
-  if (listed !== undefined) return withFullDigest({ ...own, digest: listed.digest, addons: [listed] });
-  // The report has no digest for this add-on alone. Earlier Keelson releases stored none in the status, and a plan has none
-  // if it does not know a removed file's add-on. Fall back to the digest of all held prunes, but only if every object that
-  // it would delete belongs to this add-on.
+  if (listed !== undefined) return { ...own, digest: listed.digest, fullDigest: listed.digest, addons: [listed] };
+  // A plan has no digest for an add-on if it does not know a removed file's add-on. The digest of all held prunes serves if
+  // every object that it would delete belongs to this add-on.
   const covered = objects.filter(({ confirmable, foreign }) => confirmable && foreign !== true);
   const isSame = covered.length > 0 && covered.every((each) => isOwn(each) && !isData(each));
-  return withFullDigest({ ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest }) });
+  return { ...own, ...(digest !== undefined && leftOut === undefined && isSame && { digest, fullDigest: digest }) };
 }
 
 /** Reduces a status to one add-on. Throws `NotFound` if the status does not have that add-on. Pure. */
@@ -62,11 +54,7 @@ export function statusOfAddon(report: StatusReport, text: string): StatusReport 
   const files = (report.files ?? []).filter(isOwn);
   const objects = report.objects.filter(isOwn);
   const keys = new Set(objects.map(({ object }) => refKey(object)));
-  // Select the add-on's blocked changes, such as a CRD update that would drop stored values. Earlier Keelson releases
-  // stored these changes without an add-on name. Such a change is selected if its object belongs to the add-on.
-  const changes = report.held.changes?.filter(({ addon, object }) =>
-    addon === undefined ? keys.has(refKey(object)) : addon === name,
-  );
+  const changes = report.held.changes?.filter(({ addon }) => addon === name);
   const held = heldOfAddon(report.held, name);
   const listed = sizeOf([...held.objects, ...(held.more ?? [])]);
   const unlisted = report.held.leftOut ? (report.addons?.find((each) => each.name === name)?.held ?? 0) - listed : 0;

@@ -4,7 +4,6 @@ import type { SetNames } from "../../controllers/addon/index.ts";
 import {
   askForAnswer,
   type DaemonReport,
-  namesOf,
   STATUS_KEY,
   type StatusReport,
   type StatusView,
@@ -66,8 +65,9 @@ export async function readStatus(
   return required(await findStatus({ client, set, signal }));
 }
 
-function required({ names, report }: StoredStatus): StatusReport {
+function required({ names, report, older }: StoredStatus): StatusReport {
   if (report !== undefined) return report;
+  if (older !== undefined) throw new KeelsonError("AnotherInstance", older.message);
   const message = `ConfigMap ${SYSTEM_NAMESPACE}/${names.statusConfigMap} not found: no daemon has written a status for this set yet: start keelson run (for the SR-IOV operator, use keelson sriov status)`;
   throw new KeelsonError("NotFound", message);
 }
@@ -86,29 +86,24 @@ export async function watchStatus(
     const end = new AbortController();
     const signal = AbortSignal.any([io.signal, end.signal]);
     // Read before watching: a read fails immediately if it is forbidden or the server is down, but a watch retries forever.
-    const found = await findStatus({ client, set: settings.set, signal });
-    const current = namesOf(settings.set);
+    const { names, older } = await findStatus({ client, set: settings.set, signal });
+    // That daemon may be in the middle of its upgrade.
+    if (older !== undefined) io.log.warn("{message}", { message: older.message });
     let failure: unknown;
-    let shown = found.isOlder ? found.names : current;
-    const follow = (names: SetNames): Promise<void> =>
-      watchStatusText(
-        { client, clock: systemClock, names },
-        (own) => {
-          const text = own?.data[STATUS_KEY];
-          // Older Keelson releases store the status in another ConfigMap, and the daemon may be upgraded during the watch.
-          // As soon as this release's ConfigMap has a status, show only that ConfigMap.
-          if (names === current && text !== undefined) shown = current;
-          try {
-            if (names === shown && onStatus(text === undefined ? undefined : selected(parseStatus(text, names), addon)))
-              end.abort();
-          } catch (error) {
-            failure = error;
-            end.abort();
-          }
-        },
-        signal,
-      );
-    await Promise.all([...new Set([shown, current])].map(follow)).catch((error: unknown) => {
+    await watchStatusText(
+      { client, clock: systemClock, names },
+      (own) => {
+        const text = own?.data[STATUS_KEY];
+        try {
+          const report = text === undefined ? undefined : parseStatus(text, names).report;
+          if (onStatus(report && selected(report, addon))) end.abort();
+        } catch (error) {
+          failure = error;
+          end.abort();
+        }
+      },
+      signal,
+    ).catch((error: unknown) => {
       if (!signal.aborted) throw error;
     });
     if (failure !== undefined) throw failure;

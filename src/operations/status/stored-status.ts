@@ -1,12 +1,13 @@
 import { systemClock } from "../../async/index.ts";
-import type { SetNames, StatusReport } from "../../controllers/addon/index.ts";
+import type { OlderStatus, SetNames, StatusReport } from "../../controllers/addon/index.ts";
 import {
   askForAnswer,
-  KUBE_SYSTEM,
+  findOlderStatus,
   namesOf,
+  olderStatusIn,
   readOwn,
   STATUS_KEY,
-  withFenceExplained,
+  withDigests,
   withGroupedAddons,
 } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
@@ -14,34 +15,21 @@ import type { HistoryPorts } from "../history/history-ports.ts";
 
 type SetPorts = Pick<HistoryPorts, "client" | "set" | "signal">;
 
-/**
- * A set's status, and the names of the set's ConfigMaps. `names.statusConfigMap` is the ConfigMap that had the status, if
- * one was found.
- */
+/** A set's status, and the names of the set's ConfigMaps. */
 export interface StoredStatus {
   readonly names: SetNames;
   /** Undefined if none has been written. */
   readonly report: StatusReport | undefined;
-  /** True if the status was found in kube-system, where Keelson's first release stored it. */
-  readonly isOlder: boolean;
+  /** Set instead of `report` if a release without a stored state has written the last status. */
+  readonly older?: OlderStatus | undefined;
 }
 
-/**
- * Reads a set's status. If there is none in Keelson's own namespace, falls back to the status that the first release stored
- * in kube-system. That status is less trustworthy, because many users can write to kube-system.
- */
+/** Reads a set's status. */
 export async function findStatus({ client, set, signal }: SetPorts): Promise<StoredStatus> {
   const names = namesOf(set);
-  const own = (await readOwn(client, names.statusConfigMap, signal))?.data[STATUS_KEY];
-  if (own !== undefined) return { names, report: parseStatus(own, names), isOlder: false };
-  const older = { ...names, statusConfigMap: `${KUBE_SYSTEM}/${names.statusConfigMap}` };
-  try {
-    const text = (await readOwn(client, older.statusConfigMap, signal))?.data[STATUS_KEY];
-    if (text !== undefined) return { names: older, report: parseStatus(text, older), isOlder: true };
-  } catch (error) {
-    if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
-  }
-  return { names, report: undefined, isOlder: false };
+  const text = (await readOwn(client, names.statusConfigMap, signal))?.data[STATUS_KEY];
+  if (text !== undefined) return parseStatus(text, names);
+  return { names, report: undefined, older: await findOlderStatus(client, names, signal) };
 }
 
 /**
@@ -53,39 +41,28 @@ export async function findStatusIfReadable(ports: SetPorts): Promise<StoredStatu
     return await findStatus(ports);
   } catch (error) {
     if (!isKeelsonError(error, "Forbidden", "InvalidManifest")) throw error;
-    return { names: namesOf(ports.set), report: undefined, isOlder: false };
+    return { names: namesOf(ports.set), report: undefined };
   }
 }
 
-/** Parses a status of any release. Keelson's first release wrote neither `asDeclared` nor `healthy`. */
-export function parseStatus(text: string, { statusConfigMap }: SetNames): StatusReport {
+/** Parses the content of a status ConfigMap's key. */
+export function parseStatus(text: string, names: SetNames): StoredStatus {
   try {
-    const report = withFenceExplained(withGroupedAddons(JSON.parse(text) as StatusReport));
-    const {
-      asDeclared = report.phase === "converged",
-      healthy = (report.files ?? []).every(({ ready, objects }) => ready === objects),
-    } = report;
-    return { ...report, asDeclared, healthy };
+    const stored = JSON.parse(text) as StatusReport;
+    const older = olderStatusIn(stored, names);
+    if (older !== undefined) return { names, report: undefined, older };
+    return { names, report: { ...withGroupedAddons(stored), held: withDigests(stored.held) } };
   } catch (cause) {
-    throw new KeelsonError("InvalidManifest", `ConfigMap ${statusConfigMap}: ${STATUS_KEY} is not a valid status`, {
-      cause,
-    });
+    const message = `ConfigMap ${names.statusConfigMap}: ${STATUS_KEY} is not a valid status`;
+    throw new KeelsonError("InvalidManifest", message, { cause });
   }
 }
 
-/**
- * Throws `AnotherInstance` if a daemon is running Keelson's first release. That daemon would ignore requests from this
- * version of the CLI.
- */
+/** Throws `AnotherInstance` if a daemon without a stored state leads. It could ignore or misread a request. */
 export async function rejectOlderDaemon(ports: SetPorts): Promise<void> {
   const { client, signal } = ports;
-  const { names, report, isOlder } = await findStatusIfReadable(ports);
-  if (
-    !isOlder ||
-    report?.leader === undefined ||
-    (await askForAnswer({ client, clock: systemClock, names }, signal)) === false
-  )
+  const { older } = await findStatusIfReadable(ports);
+  if (!older?.isDaemon || (await askForAnswer({ client, clock: systemClock, names: older.names }, signal)) === false)
     return;
-  const message = `${report.instance} runs an older release of Keelson on this set: upgrade it, or use the keelson command of that release; nothing was changed`;
-  throw new KeelsonError("AnotherInstance", message);
+  throw new KeelsonError("AnotherInstance", `${older.message}; nothing was changed`);
 }

@@ -49,21 +49,19 @@ export function writeConfirmation(
 /** A rollback that a user requests. If `addon` is not set, the whole set is rolled back. */
 export interface PinRequest extends Statement, Pick<Pin, "revision"> {
   readonly addon?: string | undefined;
-  /** For a daemon of an earlier release: other names that the add-on has had. Pins under these names are removed. */
-  readonly aliases?: readonly string[];
 }
 
 /** Pins one add-on, or the whole set, to a revision. Pinning the set ends all other pins. The revision is not checked here. */
 export async function writePin(
   client: KubeClient,
   names: SetNames,
-  { revision, addon, aliases = [], reason, by, at, signal }: PinRequest,
+  { revision, addon, reason, by, at, signal }: PinRequest,
 ): Promise<void> {
   const own = await readOwn(client, names.controlConfigMap, signal);
-  const ended = removing(own, (entry) => [addon, ...aliases].some((name) => pinsOf(name)(entry)));
+  const ended = removing(own, pinsOf(addon));
   const key = addon === undefined ? CONTROL_KEYS.setPin : addonKey("pin", addon);
-  const { unresumed } = parseControl(own).pins?.find((each) => [addon, ...aliases].includes(each.addon)) ?? {};
-  const pin = { revision, addon, by, at, reason, unresumed, ...(aliases.length > 0 && { aliases }) };
+  const { unresumed } = parseControl(own).pins?.find((each) => each.addon === addon) ?? {};
+  const pin = { revision, addon, by, at, reason, unresumed };
   await request({ client, signal }, names, { ...ended, [key]: pin }, own);
 }
 

@@ -36,7 +36,7 @@ export type ShownList = readonly (readonly [ids: readonly string[], items: reado
 export interface Confirmed {
   /** One or more digests, separated by spaces. */
   readonly digest: string;
-  /** For each digest, the reasons not to prune that the user saw. Earlier Keelson releases do not use this field. */
+  /** For each digest, the reasons not to prune that the user saw. */
   readonly shown?: Readonly<Record<string, ShownList>>;
 }
 
@@ -123,8 +123,6 @@ export interface Pin extends Authored {
    * the state. In the ConfigMap, such a pin and the fields below are from an earlier release, and only the importer reads them.
    */
   readonly rejected?: readonly string[];
-  /** The other names that the add-on had between the revision and a user's rollback. */
-  readonly aliases?: readonly string[];
   /**
    * The digests in `rejected` that no user had allowed again when the automatic rollback began. A user's pin that replaces
    * an automatic pin keeps this list.
@@ -291,7 +289,6 @@ const ADDON_PIN = v.object({
   addon: v.string(),
   rejected: v.exactOptional(TEXTS),
   unresumed: v.exactOptional(TEXTS),
-  aliases: v.exactOptional(TEXTS),
 });
 const ALLOWED = v.object({ contents: TEXTS });
 const REJECTIONS = v.object({

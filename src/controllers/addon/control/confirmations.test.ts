@@ -3,7 +3,8 @@ import { ManualClock } from "../../../async/index.ts";
 import { ChangeLog, createLogger } from "../../../log/index.ts";
 import { EMPTY_CONTROL } from "../config-maps/control.ts";
 import { engineStatus, kept } from "../samples.case.ts";
-import { heldDigest } from "../status/held.ts";
+import { heldReport } from "../status/held.ts";
+import { listIdOf } from "../status/held-confirmation.ts";
 import { Confirmations } from "./confirmations.ts";
 
 function fixture(held: readonly ReturnType<typeof kept>[]) {
@@ -32,7 +33,7 @@ it("accepts a confirmation of the held list, even one from before a restart", ()
   const held = [kept("a")];
   const { clock, confirmed, print: confirmWith } = fixture(held);
 
-  confirmWith(heldDigest(held) ?? "", clock.now() - 1_000);
+  confirmWith(listIdOf(heldReport(held).digest ?? ""), clock.now() - 1_000);
 
   expect(confirmed).toEqual([["uid-a"]]);
 });

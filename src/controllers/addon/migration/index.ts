@@ -8,3 +8,4 @@
 export { type ConversionPorts, convert, finishConversion } from "./convert.ts";
 export { importState } from "./import-state.ts";
 export type { Imported, ImportOptions } from "./import-terms.ts";
+export { findOlderStatus, type OlderStatus, olderStatusIn } from "./older-status.ts";

@@ -20,57 +20,47 @@ export interface Covered {
   readonly changes?: readonly HeldChangeReport[];
 }
 
-/**
- * The number of hex digits that a full digest appends to a short digest. The short digest identifies the objects whose
- * deletion is blocked, and the appended digits identify the reasons. Earlier Keelson releases know only the short digest.
- */
+/** The digest of a list of deletions is the id of its objects, followed by this many hex digits for their reasons. */
 const REASON_DIGITS = 8;
-const FULL_DIGEST = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
+const WITH_REASONS = new RegExp(`^(v1:[0-9a-f]{32})[0-9a-f]{${REASON_DIGITS}}$`);
 
-/** Strips the digits that identify why the deletions are blocked. The remaining digest identifies only the objects. */
-export function shortDigestOf(digest: string): string {
-  return FULL_DIGEST.exec(digest)?.[1] ?? digest;
+/** The part of a digest that identifies the objects. A confirmation is stored under it, with the reasons that were shown. */
+export function listIdOf(digest: string): string {
+  return WITH_REASONS.exec(digest)?.[1] ?? digest;
 }
 
-/**
- * The digest that a user is asked to confirm: `digest`, plus digits that identify why the deletions are blocked. Returns
- * `digest` unchanged for a status from an earlier Keelson release, which has no `findings`.
- */
-export function fullDigestOf(held: HeldReport, digest: string): string {
-  const covered = coveredBy(held, digest);
-  if (covered?.findings === undefined) return digest;
+/** Turns the ids of a report's lists into their digests. */
+export function withDigests(held: HeldReport): HeldReport {
+  const { digest, foreignDigest, addons } = held;
+  const full = digest && digestOfList(held, digest);
+  return {
+    ...held,
+    ...(full && { digest: full, fullDigest: full }),
+    ...(foreignDigest && { foreignDigest: digestOfList(held, foreignDigest) }),
+    ...(addons && { addons: addons.map((each) => ({ ...each, digest: digestOfList(held, each.digest) })) }),
+  };
+}
+
+function digestOfList(held: HeldReport, id: string): string {
+  const covered = WITH_REASONS.test(id) ? undefined : confirmationOf(held, id);
+  if (covered === undefined) return id;
   // If the list is truncated, identify objects by kind instead of by uid. `keelson plan` and the status must produce the
   // same digest, but their truncated lists may contain different objects.
   const subjectOf = (item: HeldItem): string =>
     "object" in item ? (covered.more === undefined ? item.uid : groupKindKey(item.object)) : groupKindKey(item);
-  const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((id) => `${subjectOf(item)} ${id}`));
-  const full = digest + digestOf([...new Set(reasons)].sort()).slice(-REASON_DIGITS);
-  return FULL_DIGEST.test(full) ? full : digest;
+  const reasons = reasonsIn(covered).flatMap(([item, ids]) => ids.map((each) => `${subjectOf(item)} ${each}`));
+  return id + digestOf([...new Set(reasons)].sort()).slice(-REASON_DIGITS);
 }
 
-/** Adds `fullDigest` to a report. */
-export function withFullDigest(held: HeldReport): HeldReport {
-  const full = held.digest === undefined ? undefined : fullDigestOf(held, held.digest);
-  return full === undefined || full === held.digest ? held : { ...held, fullDigest: full };
+/** Whether a report has a list of the same objects, or the same change, whatever the reasons. */
+export function isListed({ digest, foreignDigest, addons = [], changes = [] }: HeldReport, given: string): boolean {
+  const ofChanges = changes.flatMap((each) => [each.digest, each.addonDigest]);
+  const digests = [digest, foreignDigest, ...addons.map((each) => each.digest), ...ofChanges];
+  return digests.some((each) => each !== undefined && listIdOf(each) === listIdOf(given));
 }
 
-/**
- * Finds the blocked deletions or changes that the given digest (short or full) stands for. Returns undefined if it matches
- * nothing in the report.
- */
-export function confirmationOf(held: HeldReport, given: string): Covered | undefined {
-  const digest = shortDigestOf(given);
-  const covered = coveredBy(held, digest);
-  const isComparable = given !== digest && covered?.findings !== undefined;
-  return isComparable && fullDigestOf(held, digest) !== given ? undefined : covered;
-}
-
-/**
- * The reasons not to delete that the user was shown, in the form that is stored with the confirmation. Undefined if the
- * report has no `findings`.
- */
-export function shownIn(covered: Covered): ShownList | undefined {
-  if (covered.findings === undefined) return undefined;
+/** The reasons not to delete that the user was shown, in the form that is stored with the confirmation. */
+export function shownIn(covered: Covered): ShownList {
   const groups = new Map<string, readonly [readonly string[], string[]]>();
   for (const [item, ids] of reasonsIn(covered).filter(([, ids]) => ids.length > 0)) {
     const group = groups.get(ids.join("\n")) ?? [ids, []];
@@ -107,7 +97,8 @@ function reasonsIn({ released, more = [], findings = [] }: Covered): readonly (r
   return [...released, ...more].map((item) => [item, item.findings?.flatMap(idAt) ?? []]);
 }
 
-function coveredBy(held: HeldReport, digest: string): Covered | undefined {
+/** The deletions or changes that a digest stands for. Undefined if it matches nothing in the report. */
+export function confirmationOf(held: HeldReport, digest: string): Covered | undefined {
   const change = held.changes?.find((each) => each.digest === digest);
   if (change !== undefined) return { digest, released: [], change };
   const changes = held.changes?.filter(({ addonDigest }) => addonDigest === digest) ?? [];

@@ -82,7 +82,7 @@ export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "wai
   const kinds = new Set<string>();
   for (const item of [...objects, ...more, ...waiting].sort((a, b) => Number(isData(b)) - Number(isData(a)))) {
     const all = item.findings?.flatMap((at) => table[at] ?? []) ?? [];
-    const { outcome, label, findings } = judge(all.length > 0 ? all : [legacyFinding(item)], canConfirm(item), listed);
+    const { outcome, label, findings } = judge(all, canConfirm(item), listed);
     if ("object" in item && isData(item) && outcome !== "stays") kinds.add(item.object.kind);
     for (const finding of findings) {
       const reason = reasons.get(finding.message) ?? { first: finding, byLabel: new Map<string, Listed>() };
@@ -106,13 +106,13 @@ export function explainRemovals(held: Pick<HeldReport, "objects" | "more" | "wai
  * Explains why one object is not deleted yet. For example, `label` is `Needs your confirmation` and `cause` is
  * `its prune protection may be mistyped: …`.
  */
-export function explainRemoval(of: {
-  readonly findings?: readonly Finding[];
-  readonly reason?: string | undefined;
-  readonly isConfirmable?: boolean;
-}): { readonly outcome: RemovalOutcome; readonly label: string; readonly cause: string } {
-  const { findings = [], reason = "", isConfirmable: confirmable = false } = of;
-  const all = findings.length > 0 ? findings.map(heldFinding) : [legacyFinding({ reason, confirmable })];
+export function explainRemoval(of: { readonly findings?: readonly Finding[]; readonly isConfirmable?: boolean }): {
+  readonly outcome: RemovalOutcome;
+  readonly label: string;
+  readonly cause: string;
+} {
+  const { findings = [], isConfirmable: confirmable = false } = of;
+  const all = findings.map(heldFinding);
   const { outcome, label, findings: shown } = judge(all, confirmable, new Set());
   const inOrder = shown.toSorted((a, b) => Number(b.warning === true) - Number(a.warning === true));
   return { outcome, label, cause: [...new Set(inOrder.map(({ message }) => message))].join("; ") };
@@ -150,15 +150,6 @@ function judge(all: readonly HeldFinding[], isConfirmable: boolean, listed: Read
       ? "Held until you confirm it or its cause ends"
       : `Will be deleted when ${conditions}${isConfirmable ? ", or if you confirm" : ""}`;
   return { outcome: "delete" as const, label, findings };
-}
-
-/**
- * Builds a `HeldFinding` for an item in a status from an earlier Keelson release. Such a status has only a reason text, and
- * does not record whether the deletion is unblocked automatically.
- */
-function legacyFinding(item: Pick<HeldItem, "reason" | "leftOver"> & { readonly confirmable?: boolean }): HeldFinding {
-  const effect = item.confirmable === false ? "keep" : item.leftOver ? "confirm" : "wait";
-  return { rule: "", effect, message: item.reason };
 }
 
 function rankOf({ isWarning, outcomes }: ExplainedReason): number {

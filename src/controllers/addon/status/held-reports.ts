@@ -42,7 +42,7 @@ export interface HeldObject {
    * CRDs, Namespaces and volumes.
    */
   readonly password?: true;
-  /** Indexes into `HeldReport.findings`. Absent in the status of an earlier release. */
+  /** Indexes into `HeldReport.findings`. */
   readonly findings?: readonly number[];
 }
 
@@ -85,12 +85,10 @@ export interface HeldReport {
   /**
    * The digest to pass to `keelson prune --confirm`. It confirms the deletion of the listed objects that this add-on set
    * applied. If the set applied none of the listed objects, this equals `foreignDigest`. Absent if nothing can be confirmed.
+   * Like the other digests, it is rejected once the objects or their reasons have changed.
    */
   readonly digest?: string;
-  /**
-   * `digest`, followed by a digest of the reasons why the deletions are blocked. A confirmation with this value fails if
-   * either the objects or the reasons have changed.
-   */
+  /** Equal to `digest`. */
   readonly fullDigest?: string;
   /** Confirms the deletion of the objects that Keelson never applied. */
   readonly foreignDigest?: string;

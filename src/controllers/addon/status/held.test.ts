@@ -1,8 +1,10 @@
 import { describe, expect, it } from "vitest";
 import { kept } from "../samples.case.ts";
-import { heldDigest, heldReport } from "./held.ts";
+import { heldReport } from "./held.ts";
 
-describe("heldDigest", () => {
+const heldDigest = (objects: Parameters<typeof heldReport>[0]) => heldReport(objects).digest;
+
+describe("the digest of held objects", () => {
   const list = [kept("a"), kept("b")];
 
   it("does not depend on the order", () => {
@@ -21,7 +23,7 @@ describe("heldDigest", () => {
     { name: "another kind", other: [kept("a"), kept("b", { live: { ...kept("b").live, key: "Secret/default/b" } })] },
   ])("differs for $name", ({ other }) => {
     expect(heldDigest(other)).not.toBe(heldDigest(list));
-    expect(heldDigest(other)).toMatch(/^v1:[0-9a-f]{32}$/);
+    expect(heldDigest(other)).toMatch(/^v1:[0-9a-f]{40}$/);
   });
 
   it("is undefined if nothing can be confirmed", () => {

@@ -2,7 +2,7 @@ import type { EngineStatus } from "../../../engine/index.ts";
 import { HeldChange, isData, type Kept } from "../../../engine/index.ts";
 import { type Digest, digestOf, parseRefKey } from "../../../object/index.ts";
 import type { Control } from "../config-maps/control.ts";
-import { shownFor, withFullDigest } from "./held-confirmation.ts";
+import { shownFor, withDigests } from "./held-confirmation.ts";
 import { heldListing, within } from "./held-listing.ts";
 import type { HeldAddon, HeldChangeReport, HeldReport } from "./status-reports.ts";
 
@@ -53,15 +53,6 @@ function addonLists(listed: readonly Kept[]): readonly (HeldList & HeldAddon)[] 
 }
 
 /**
- * The digest that confirms the blocked deletions of objects that this add-on set applied. If there are none, returns the
- * digest for the objects that it never applied. Undefined if nothing can be confirmed.
- */
-export function heldDigest(kept: readonly Kept[]): Digest | undefined {
-  const [own, foreign] = wholeLists(heldListing(kept).listed);
-  return (own ?? foreign)?.digest;
-}
-
-/**
  * Splits the stored value of `keelson prune --confirm` into its digests. There are several if a user confirmed a second
  * digest before the first one took effect.
  */
@@ -87,8 +78,7 @@ export function confirmedBy(
 }
 
 /**
- * The reasons not to delete that the user saw when confirming, by object uid. Empty if an earlier Keelson release wrote the
- * confirmation.
+ * The reasons not to delete that the user saw when confirming, by object uid. A stored confirmation may lack them.
  */
 export function reasonsShownBy(
   { digest, shown = {} }: Pick<NonNullable<Control["confirmation"]>, "digest" | "shown">,
@@ -146,7 +136,7 @@ export function heldReport(
     .filter(({ addon, data }) => !(data && uninstalling.has(addon)))
     .map(({ objects: _, ...addon }) => addon);
   const changes = heldChanges(failures);
-  return withFullDigest({
+  return withDigests({
     ...(first && { digest: first.digest }),
     ...(foreign && { foreignDigest: foreign.digest }),
     objects,

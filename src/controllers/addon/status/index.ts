@@ -10,15 +10,14 @@
 export type { AddonDetails } from "./addon-details.ts";
 export { withGroupedAddons } from "./addon-groups.ts";
 export { automaticPinOf, pauseReport, pinReport } from "./control-reports.ts";
-export { withFenceExplained } from "./fenced-leader.ts";
-export { heldDigest, heldReport } from "./held.ts";
+export { heldReport } from "./held.ts";
 export {
   type Covered,
   confirmationOf,
-  fullDigestOf,
-  shortDigestOf,
+  isListed,
+  listIdOf,
   shownIn,
-  withFullDigest,
+  withDigests,
 } from "./held-confirmation.ts";
 export {
   canConfirm,

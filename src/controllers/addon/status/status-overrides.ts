@@ -7,11 +7,10 @@ import type { AddonSnapshot } from "../desired/pipeline.ts";
  */
 export interface OverridesReport {
   /**
-   * The first entry of {@link paths}. If `paths` is empty, the folder of the first `--environment`. Older Keelson releases
-   * keep the stored overrides only if this field is set.
+   * The first entry of {@link paths}. If `paths` is empty, the folder of the first `--environment`.
    */
   readonly path: string;
-  /** The absolute path of each `--overrides` directory. Older releases omit this field. */
+  /** The absolute path of each `--overrides` directory. */
   readonly paths?: readonly string[];
   /** The digest of the override files that are stored in the cluster. Set only in a status, and only if `paths` is empty. */
   readonly digest?: string;

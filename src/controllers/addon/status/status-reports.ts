@@ -198,7 +198,7 @@ export interface AddonStatus extends Addon {
   readonly objects: number;
   readonly converged: number;
   readonly ready: number;
-  /** Which version of the add-on is active, and why. Absent in the status of an earlier release. */
+  /** Which version of the add-on is active, and why. */
   readonly stage?: Stage;
   /** The reason for `stage`: an error, a pinned revision, or what the add-on is waiting for. */
   readonly message?: string;
@@ -306,7 +306,7 @@ export interface StatusReport {
   readonly onlyCheckFails?: boolean;
   /** How the writer of this status was elected. Absent if a one-off run wrote the status. */
   readonly leader?: LeaderReport;
-  /** The prune settings of the daemon. Absent after `apply`, and in the status of an earlier release. */
+  /** The prune settings of the daemon. Absent after `apply`. */
   readonly prune?: PruneSettingsReport;
   /** The `--rollback-after` of the daemon, if it has one. */
   readonly rollbackAfterMs?: number;

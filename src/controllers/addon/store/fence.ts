@@ -95,8 +95,3 @@ export class FenceKeeper {
 export function isFenceRevision(revision: number | undefined): boolean {
   return revision === MISSING_REVISION;
 }
-
-/** What to tell a user about a leader that the fence has stopped. */
-export function describeFencedLeader(instance: string): string {
-  return `the leader ${instance} runs an earlier release of Keelson, which changes no add-on and reverts no drift since a later release has converted the state: upgrade it, or stop it so that another daemon leads`;
-}
