@@ -303,16 +303,21 @@ it("names the missing label and the descriptor once, however many objects lack i
   }
 });
 
-it("reads the first release's status from kube-system, unless there is a current one", async () => {
-  const { json, create } = await cluster();
-  const { asDeclared: _, healthy: __, addons: ___, ...older } = { ...(await json("status")), instance: "older" };
-  for (const name of ["keelson-status", "keelson-status-old"])
-    await create("/api/v1/namespaces/kube-system/configmaps", {
-      metadata: { name },
-      data: { "status.json": JSON.stringify(older) },
-    });
+it("names a daemon without a stored state, unless there is a current status", async () => {
+  const { json, create, run } = await cluster();
+  const { generation: _, ...older } = { ...(await json("status")), instance: "older" };
+  const data = { "status.json": JSON.stringify(older) };
+  for (const path of [
+    "kube-system/keelson-status",
+    "kube-system/keelson-status-a",
+    "keelson-system/keelson-status-b",
+  ]) {
+    const [namespace, name] = path.split("/");
+    await create(`/api/v1/namespaces/${namespace}/configmaps`, { metadata: { name }, data });
+  }
 
-  expect(await json("status dns --set old")).toMatchObject({ instance: "older", asDeclared: true, healthy: true });
+  for (const line of ["status --set a", "status --set b", "prune --yes --set b"])
+    expect(await run(line)).toMatchObject({ code: 5, err: expect.stringContaining("older runs an earlier release") });
   expect((await json("status")).instance).not.toBe("older");
 });
 

@@ -14,7 +14,6 @@
  * build the journal entries.
  */
 export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";
-export { importRevisions } from "./import-revisions.ts";
 export { Journal, type JournalOptions, type JournalState } from "./journal.ts";
 export type { JournalEntry, JournalField, JournalLine, JournalTail } from "./journal-line.ts";
 export {

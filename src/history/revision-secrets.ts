@@ -112,14 +112,6 @@ function secret(
   });
 }
 
-/** Builds the copy of one of Keelson's Secrets for another namespace. */
-export function importedSecret({ metadata, data, type }: KubeObject, namespace: string): string {
-  const { name, labels, annotations } = metadata;
-  const marked = { ...annotations, [IMPORTED_ANNOTATION]: metadata.namespace ?? "" };
-  const copy = { name, namespace, labels, annotations: marked };
-  return JSON.stringify({ apiVersion: "v1", kind: "Secret", type, immutable: true, metadata: copy, data });
-}
-
 /** The value of one of Keelson's Secrets. @throws KeelsonError Unreadable */
 export function packedValueOf(object: KubeObject): Buffer {
   const value = isJsonObject(object.data) ? object.data[VALUE] : undefined;

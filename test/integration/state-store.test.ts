@@ -4,7 +4,7 @@ import { namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
 import { readOwn, writeOwn } from "../../src/controllers/addon/config-maps/own-config-map.ts";
 import { StateKeeper } from "../../src/controllers/addon/cycle/keeper.ts";
 import { EMPTY_STATE, type State } from "../../src/controllers/addon/decide/index.ts";
-import { fence } from "../../src/controllers/addon/store/fence.ts";
+import { fence } from "../../src/controllers/addon/migration/fence.ts";
 import { StateStore } from "../../src/controllers/addon/store/index.ts";
 import { withVersion } from "../../src/controllers/addon/store/samples.case.ts";
 import { packLines, SECRETS, SecretStore } from "../../src/history/index.ts";

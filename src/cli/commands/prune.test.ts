@@ -51,7 +51,7 @@ describe("a confirmation", () => {
 
     expect(ran).toMatchObject({ code: 3, err: expect.stringContaining("their reasons have changed") });
     expect([before.digest, before.fullDigest, before.addons?.[0]?.digest]).toEqual([digest, digest, digest]);
-    expect((await made.run(`prune --confirm ${digest.slice(0, -8)}`)).code).toBe(3);
+    expect((await made.run(`prune --confirm ${digest?.slice(0, -8)}`)).code).toBe(3);
     await made.run("apply DIR");
     expect(await made.data("a")).toBeDefined();
   });

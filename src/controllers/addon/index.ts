@@ -43,7 +43,18 @@ export {
 export * from "./desired/index.ts";
 export { checkFix, commandLine, type NextCommand, retry, seeVersions } from "./explain/index.ts";
 export * from "./health/index.ts";
-export { findOlderStatus, type OlderStatus, olderStatusIn } from "./migration/index.ts";
+export {
+  FenceKeeper,
+  type FormerState,
+  findOlderStatus,
+  formerGuard,
+  importFormer,
+  type OlderStatus,
+  olderNodes,
+  olderStatusIn,
+  readFormer,
+  sourceNameIn,
+} from "./migration/index.ts";
 export * from "./packages/index.ts";
 export { hasPasswordsForData } from "./packages/passwords.ts";
 export { valuesOfAddon } from "./reconcile/addon-preview.ts";
@@ -56,10 +67,10 @@ export type { SetParts } from "./reconcile/parts.ts";
 export { readPodRefusal } from "./reconcile/pod-refusal.ts";
 export { acceptLoss, readSet, type StoredSet } from "./reconcile/read-set.ts";
 export { AddonController, type AddonOptions, type AddonPorts } from "./reconcile/reconciler.ts";
+export { SetClaim } from "./reconcile/set-claim.ts";
 export type { SetOptions } from "./reconcile/set-options.ts";
 export { SETTLES_WITHIN_MS, untilIdle } from "./reconcile/until-idle.ts";
 export * from "./revisions/index.ts";
 export * from "./status/index.ts";
 export { webhookWarningsIn } from "./status/webhook-report.ts";
-export { FenceKeeper } from "./store/fence.ts";
 export { loadSecretObjects, StateStore } from "./store/index.ts";

@@ -1,4 +1,4 @@
-// The two entries of the control ConfigMap that stop earlier releases: see `store/fence.ts`. This release neither obeys nor
+// The two entries of the control ConfigMap that stop earlier releases: see `migration/fence.ts`. This release neither obeys nor
 // removes them.
 import * as v from "valibot";
 import type { OwnConfigMap } from "./own-config-map.ts";

@@ -41,8 +41,6 @@ export {
   writeResume,
 } from "./control-writes.ts";
 export { formatEnvironment, parseEnvironment, writeEnvironment } from "./environment.ts";
-export type { FormerState } from "./former-home.ts";
-export { formerGuard, importFormer, readFormer } from "./former-home.ts";
 export { ownerOf } from "./guard.ts";
 export {
   APPLYSET_PART_OF_LABEL,
@@ -54,8 +52,6 @@ export {
   SYSTEM_NAMESPACE,
 } from "./identity.ts";
 export { askForAnswer, type LivenessPorts, watchStatusText } from "./liveness.ts";
-export { olderNodes } from "./node-releases.ts";
 export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, parseOwn, readOwn } from "./own-config-map.ts";
 export { decodeState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
-export { SetClaim } from "./set-claim.ts";
 export { requestSync, type SyncResult } from "./sync.ts";

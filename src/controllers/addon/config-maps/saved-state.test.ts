@@ -1,6 +1,7 @@
 import { gzipSync } from "node:zlib";
 import { describe, expect, it } from "vitest";
-import { decodeState, encodeState, type SavedState, savedStateOf } from "./saved-state.ts";
+import { savedStateOf } from "../migration/index.ts";
+import { decodeState, encodeState, type SavedState } from "./saved-state.ts";
 
 const state: SavedState = {
   missing: {

@@ -5,7 +5,7 @@ import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
 import { STATE_KEY } from "../config-maps/saved-state.ts";
 import { EMPTY_STATE, type State } from "../decide/index.ts";
-import { sourceNameIn } from "../desired/source-name.ts";
+import { sourceNameIn } from "../migration/index.ts";
 import { type Damage, HEAD_KEY, type StateStore, WHOLE_STATE } from "../store/index.ts";
 import { describeDamage, describeLostVersions } from "./damage.ts";
 import { writeErrorOf } from "./write-failure.ts";

@@ -18,4 +18,4 @@ export type { AddonSnapshot } from "./pipeline.ts";
 export { loadOverrides } from "./pipeline.ts";
 export type { UpgradeRules } from "./rules.ts";
 export { upgradeRules, withRuleProblems } from "./rules.ts";
-export { parseSourceName, sourceNameIn } from "./source-name.ts";
+export { parseSourceName } from "./source-name.ts";

@@ -1,5 +1,3 @@
-import { decodeState } from "../config-maps/saved-state.ts";
-
 /**
  * Builds the name under which a source is saved in the state. The name includes the default namespace, so changing that
  * namespace counts as switching to another source.
@@ -12,10 +10,4 @@ export function sourceNameOf(source: string, defaultNamespace: string): string {
 export function parseSourceName(name = ""): { readonly source?: string; readonly namespace?: string } {
   const [, source, namespace] = /^(.*) \(([^()]*)\)$/s.exec(name) ?? [];
   return source === undefined || namespace === undefined ? {} : { source, namespace };
-}
-
-/** The name of the source in an encoded saved state. Earlier releases store it in another field. */
-export function sourceNameIn(saved: string | undefined): string | undefined {
-  const state: { sourceName?: string | undefined; source?: { source?: string } } | undefined = decodeState(saved);
-  return state?.sourceName ?? state?.source?.source;
 }

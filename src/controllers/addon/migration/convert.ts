@@ -7,8 +7,8 @@ import { addonKey, CONTROL_KEYS, parseControl } from "../config-maps/control.ts"
 import { type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { readOwn, writeOwn } from "../config-maps/own-config-map.ts";
 import type { State } from "../decide/index.ts";
-import { CONVERTED, fence } from "../store/fence.ts";
 import type { NodeEntries } from "../store/nodes.ts";
+import { CONVERTED, fence } from "./fence.ts";
 import { type Imported, RENDER_LABEL, STATUS_MARKS, unlessForbidden } from "./import-terms.ts";
 
 /** The dependencies of a conversion. */

@@ -2,10 +2,10 @@
 import { isKeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { Digest } from "../../../object/index.ts";
-import type { FormerState } from "../config-maps/former-home.ts";
 import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
 import type { Files, NodeEntry, Situation, State } from "../decide/index.ts";
 import type { Bodies } from "../store/bodies.ts";
+import type { FormerState } from "./former-home.ts";
 
 /** The annotations of the status ConfigMap that only earlier releases write. */
 export const STATUS_MARKS = {

@@ -6,6 +6,10 @@
  * are loaded on demand.
  */
 export { type ConversionPorts, convert, finishConversion } from "./convert.ts";
+export { FenceKeeper } from "./fence.ts";
+export { type FormerState, formerGuard, importFormer, readFormer } from "./former-home.ts";
 export { importState } from "./import-state.ts";
 export type { Imported, ImportOptions } from "./import-terms.ts";
+export { olderNodes } from "./older-nodes.ts";
+export { savedStateOf, sourceNameIn } from "./older-saved-state.ts";
 export { findOlderStatus, type OlderStatus, olderStatusIn } from "./older-status.ts";

@@ -5,7 +5,7 @@ import type { KubeClient } from "../../../kube/index.ts";
 import { KUBE_SYSTEM, type SetNames } from "../config-maps/identity.ts";
 import { readOwn } from "../config-maps/own-config-map.ts";
 import { STATUS_KEY } from "../config-maps/saved-state.ts";
-import { isFenceRevision } from "../store/fence.ts";
+import { isFenceRevision } from "./fence.ts";
 
 /** Who has written such a status, and what to do. */
 export interface OlderStatus {

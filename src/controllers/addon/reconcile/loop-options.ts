@@ -1,7 +1,7 @@
 import type { EngineListener, EngineOptions, EngineStatus, SetRemark } from "../../../engine/index.ts";
-import type { FormerState } from "../config-maps/former-home.ts";
 import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
+import type { FormerState } from "../migration/former-home.ts";
 import type { Stages } from "../status/stages.ts";
 import type { LeaderReport, StatusReport } from "../status/status-reports.ts";
 import type { LoopMode, SetOptions } from "./set-options.ts";

@@ -4,8 +4,8 @@ import type { ChangeLog } from "../../../log/index.ts";
 import { Burst, type Term } from "../../../runtime/index.ts";
 import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn, writeOwn } from "../config-maps/own-config-map.ts";
-import type { SetClaim } from "../config-maps/set-claim.ts";
 import type { AddonLoop } from "./loop.ts";
+import type { SetClaim } from "./set-claim.ts";
 
 /** Debounce time. Deletions come in bursts, and a namespace takes a while to terminate. */
 const TOGETHER_MS = 500;

@@ -2,13 +2,13 @@
 import type { Clock } from "../../../async/index.ts";
 import { OverrideStore } from "../../../history/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
-import type { FormerState } from "../config-maps/former-home.ts";
 import { namesOf, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { readOwn } from "../config-maps/own-config-map.ts";
 import { type KeeperPorts, StateKeeper } from "../cycle/keeper.ts";
 import { Merger } from "../cycle/merge.ts";
 import { type Files, NO_OVERRIDES } from "../decide/index.ts";
 import { loadOverrides } from "../desired/pipeline.ts";
+import type { FormerState } from "../migration/former-home.ts";
 import { convert, importState } from "../migration/index.ts";
 import { inSettings } from "../packages/stored-render.ts";
 import { StateStore } from "../store/index.ts";

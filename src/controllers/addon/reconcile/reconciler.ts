@@ -20,18 +20,17 @@ import type { Source } from "../../../source/index.ts";
 import { parseControl, watchControl } from "../config-maps/control.ts";
 import { namesOf, type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { CONFIG_MAPS, type OwnConfigMap, readOwn } from "../config-maps/own-config-map.ts";
-import { savedStateOf } from "../config-maps/saved-state.ts";
-import { SetClaim } from "../config-maps/set-claim.ts";
 import { SyncResponder } from "../config-maps/sync.ts";
 import { TermClients } from "../config-maps/term-clients.ts";
 import { beforeResume } from "../control/resumption.ts";
+import { FenceKeeper } from "../migration/fence.ts";
+import { savedStateOf } from "../migration/index.ts";
 import { healthComponents } from "../status/health.ts";
 import { controllerMetrics } from "../status/metric-values.ts";
 import { AddonReporter } from "../status/reporter.ts";
 import { newestRevision } from "../status/source-state.ts";
 import type { LeaderReport } from "../status/status-reports.ts";
 import type { AddonObserver, AddonView } from "../status/view.ts";
-import { FenceKeeper } from "../store/fence.ts";
 import { addonDetails, digestOfSource } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { followState } from "./follow-state.ts";
@@ -41,6 +40,7 @@ import type { LoopListener } from "./loop-options.ts";
 import { errorsOf } from "./loop-status.ts";
 import { LostState } from "./lost-state.ts";
 import { passForever } from "./passes.ts";
+import { SetClaim } from "./set-claim.ts";
 import type { SetOptions } from "./set-options.ts";
 
 /** The controller's dependencies. */

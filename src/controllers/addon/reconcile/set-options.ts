@@ -7,9 +7,9 @@ import type { ChangeLog, Logger } from "../../../log/index.ts";
 import type { RenderSettings } from "../../../render/index.ts";
 import type { Term } from "../../../runtime/index.ts";
 import type { Source } from "../../../source/index.ts";
-import type { FormerState } from "../config-maps/former-home.ts";
 import type { SavedState } from "../config-maps/saved-state.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
+import type { FormerState } from "../migration/former-home.ts";
 import type { Entry } from "./journal-entries.ts";
 
 /** The settings for managing one set of add-ons. */

@@ -3,12 +3,12 @@ import type { Engine } from "../../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../../errors/index.ts";
 import type { KubeClient, ReflectorEvent } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
-import { moveIn } from "./former-home.ts";
-import { type Election, InstanceGuard } from "./guard.ts";
-import { type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
-import { answerQuestion } from "./liveness.ts";
-import { type OwnConfigMap, watchOwn } from "./own-config-map.ts";
-import { withinInterval } from "./retry.ts";
+import { type Election, InstanceGuard } from "../config-maps/guard.ts";
+import { type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
+import { answerQuestion } from "../config-maps/liveness.ts";
+import { type OwnConfigMap, watchOwn } from "../config-maps/own-config-map.ts";
+import { withinInterval } from "../config-maps/retry.ts";
+import { moveIn } from "../migration/former-home.ts";
 
 /** The dependencies of a {@link SetClaim}. */
 export interface SetClaimOptions {

@@ -4,8 +4,8 @@ import { KeelsonError } from "../../../errors/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import { ChangeLog, createLogger } from "../../../log/index.ts";
 import { embeddedClient } from "../../../runtime/runtime-fixture.case.ts";
-import { namesOf } from "./identity.ts";
-import { readOwn } from "./own-config-map.ts";
+import { namesOf } from "../config-maps/identity.ts";
+import { readOwn } from "../config-maps/own-config-map.ts";
 import { SetClaim } from "./set-claim.ts";
 
 let client: KubeClient;

@@ -1,6 +1,7 @@
-import { isKeelsonError } from "../errors/index.ts";
-import { inOwnNamespace, type KubeClient } from "../kube/index.ts";
-import { importedSecret, packSelector, revisionSelector, SECRETS } from "./revision-secrets.ts";
+import { isKeelsonError } from "../../../errors/index.ts";
+import { IMPORTED_ANNOTATION, packSelector, revisionSelector, SECRETS } from "../../../history/index.ts";
+import { inOwnNamespace, type KubeClient } from "../../../kube/index.ts";
+import type { KubeObject } from "../../../object/index.ts";
 
 /** The number of Secrets per list request. It is small because each Secret can contain half a mebibyte. */
 const PAGE = 20;
@@ -34,4 +35,12 @@ export async function importRevisions(
     }
   }
   return copied;
+}
+
+/** Builds the copy of one of Keelson's Secrets for another namespace. */
+function importedSecret({ metadata, data, type }: KubeObject, namespace: string): string {
+  const { name, labels, annotations } = metadata;
+  const marked = { ...annotations, [IMPORTED_ANNOTATION]: metadata.namespace ?? "" };
+  const copy = { name, namespace, labels, annotations: marked };
+  return JSON.stringify({ apiVersion: "v1", kind: "Secret", type, immutable: true, metadata: copy, data });
 }

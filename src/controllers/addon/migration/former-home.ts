@@ -1,15 +1,15 @@
 import * as v from "valibot";
 import type { Clock } from "../../../async/index.ts";
 import { isKeelsonError, type KeelsonError } from "../../../errors/index.ts";
-import { importRevisions } from "../../../history/index.ts";
 import type { KubeClient } from "../../../kube/index.ts";
 import type { ChangeLog } from "../../../log/index.ts";
-import { suspendingEntries } from "./control.ts";
+import { suspendingEntries } from "../config-maps/control.ts";
+import { InstanceGuard } from "../config-maps/guard.ts";
+import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
+import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "../config-maps/own-config-map.ts";
+import { STATE_KEY, STATUS_KEY } from "../config-maps/saved-state.ts";
 import { encodeFormerState, formerStateOf, SAME_SOURCE } from "./former-state.ts";
-import { InstanceGuard } from "./guard.ts";
-import { KUBE_SYSTEM, type SetNames, SYSTEM_NAMESPACE } from "./identity.ts";
-import { createOwn, type OwnConfigMap, readOwn, writeOwn } from "./own-config-map.ts";
-import { STATE_KEY, STATUS_KEY } from "./saved-state.ts";
+import { importRevisions } from "./import-revisions.ts";
 
 // Keelson release a8975de kept its state in kube-system, which other clients can write to. State that is imported from
 // there is untrusted: it can block prunes and suspend writes, but never causes an object to be applied.
