@@ -86,6 +86,9 @@ const BUNDLED = [
 
 const TESTS = "[.](test|case)[.]ts$";
 
+/** These tests compare the internals of two folders: all prune rules with their page, and the state with its copy. */
+const INSIDERS = "/(prune/reference|cli/promises)[.]test[.]ts$";
+
 const layerRules = Object.entries(LAYERS).map(([folder, allowed]) => ({
   name: `layer-${folder.replaceAll("/", "-")}`,
   severity: "error",
@@ -98,7 +101,7 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
   name: `index-only-${folder.replaceAll("/", "-")}`,
   severity: "error",
   comment: `Other folders import src/${folder} through its index.ts alone, which is its public interface.`,
-  from: { path: "^src/", pathNot: `^src/${folder}/` },
+  from: { path: "^src/", pathNot: [`^src/${folder}/`, INSIDERS] },
   // Tests may also import another folder's test helpers (*.case.ts). Rule no-test-code keeps those out of the program.
   to: { path: `^src/${folder}/`, pathNot: [`^src/${folder}/index[.]ts$`, "[.]case[.]ts$"] },
 }));
@@ -107,11 +110,11 @@ const indexRules = Object.keys(LAYERS).map((folder) => ({
 const ENGINE = [
   ["engine"],
   ["parts"],
-  ["worker", "scheduler", "declarations", "initial-search", "saved-state"],
+  ["worker", "scheduler", "declarations", "initial-search", "saved-state", "removed-jobs"],
   ["live/lookups", "live/unserved-kinds", "live/self-check", "status", "object-status", "metric-values"],
   ["live/watches", "prune/removal-judge"],
-  ["lifted-webhooks", "live/live-records", "prune/reads", "prune/memory", "prune/recall"],
-  ["prune/situation", "prune/protection"],
+  ["lifted-webhooks", "live/live-records", "prune/reads", "prune/memory"],
+  ["prune/situation"],
   ["objects"],
 ];
 

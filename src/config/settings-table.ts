@@ -4,10 +4,10 @@ import { LOG_LEVELS, type LogFormat, type LogLevel } from "../log/index.ts";
 import type { GroupVersionKind } from "../object/index.ts";
 import type { Setting, SettingsCommand } from "./setting.ts";
 import * as delivery from "./settings-delivery.ts";
+import { HTTP_ADDRESS, HTTP_REQUIRE_TOKEN, HTTP_TLS_CERT, HTTP_TLS_KEY } from "./settings-http.ts";
 import {
   CLUSTER,
   DURATION,
-  KINDS,
   LEADING,
   OPTIONAL_PATH,
   oneOf,
@@ -27,7 +27,7 @@ import {
   REGISTRY_CONFIG,
   ROLLBACK_AFTER,
 } from "./settings-packages.ts";
-import { defaultPruneList, parsePruneList } from "./settings-prune-list.ts";
+import { EXTRA_PRUNE, LEGACY_PRUNE, PRUNE_ALL_KINDS, PRUNE_LIMIT, PRUNE_LIST } from "./settings-prune.ts";
 import * as values from "./settings-values.ts";
 
 const CLIENT: readonly SettingsCommand[] = [...CLUSTER, "rbac", "audit", "sriov", "sriov-webhook"];
@@ -87,57 +87,12 @@ export class SettingsTable {
     accepts: "a host name",
     help: "this instance leads if the Lease's holder is NAME, or starts with NAME_ or NAME.",
   };
-  readonly pruneList: Setting<readonly GroupVersionKind[]> = {
-    flag: "--prune-list",
-    value: "KINDS",
-    environment: ["KUBECTL_PRUNE_WHITELIST_OVERRIDE", "KUBECTL_PRUNE_ALLOWLIST_OVERRIDE"],
-    commands: PRUNING,
-    parse: parseOverride,
-    fallback: defaultPruneList,
-    default: "kube-addon-manager's 16 kinds",
-    accepts: KINDS,
-    help: "kinds that are pruned, instead of the default list",
-  };
-  readonly extraPrune: Setting<readonly GroupVersionKind[]> = {
-    flag: "--extra-prune",
-    value: "KINDS",
-    environment: ["KUBECTL_EXTRA_PRUNE_WHITELIST", "KUBECTL_EXTRA_PRUNE_ALLOWLIST"],
-    commands: PRUNING,
-    parse: parsePruneList,
-    fallback: () => [],
-    default: "none",
-    accepts: KINDS,
-    help: "kinds that are pruned as well",
-  };
-  readonly pruneAllKinds: Setting<boolean> = {
-    flag: "--prune-all-kinds",
-    environment: ["KEELSON_PRUNE_ALL_KINDS"],
-    commands: PRUNING,
-    ...SWITCH,
-    help: "prune every kind that Keelson applied",
-  };
+  readonly pruneList: Setting<readonly GroupVersionKind[]> = PRUNE_LIST;
+  readonly extraPrune: Setting<readonly GroupVersionKind[]> = EXTRA_PRUNE;
+  readonly pruneAllKinds: Setting<boolean> = PRUNE_ALL_KINDS;
   /** A prune of more objects than this deletes nothing until a user confirms it. Undefined means no limit. */
-  readonly pruneLimit: Setting<values.PruneLimit | undefined> = {
-    flag: "--prune-limit",
-    value: "LIMIT",
-    environment: ["KEELSON_PRUNE_LIMIT"],
-    commands: PASS,
-    parse: values.parsePruneLimit,
-    // No real add-on has this many objects, so the default catches accidental mass deletions without affecting normal
-    // releases.
-    default: "250",
-    accepts: "a count such as 10, a percentage such as 25%, or off",
-    help: "hold the whole prune if it would delete more objects than this",
-  };
-  readonly legacyPrune: Setting<values.LegacyPruneMode> = {
-    flag: "--legacy-prune",
-    value: "MODE",
-    environment: ["KEELSON_LEGACY_PRUNE"],
-    commands: PASS,
-    ...oneOf(["hold", "auto", "ignore"]),
-    default: "hold",
-    help: "labelled objects that another addon manager applied: hold them for confirmation, prune them (auto), or ignore them (as on GKE)",
-  };
+  readonly pruneLimit: Setting<values.PruneLimit | undefined> = PRUNE_LIMIT;
+  readonly legacyPrune: Setting<values.LegacyPruneMode> = LEGACY_PRUNE;
   /** kubectl's global flags, from KUBECTL_OPTS and the command line. The command line takes precedence. */
   readonly kubectl: Setting<KubeconfigFlags> = {
     flag: "--kubectl-opts",
@@ -274,42 +229,11 @@ export class SettingsTable {
   readonly registryCa: Setting<string | undefined> = delivery.REGISTRY_CA;
   readonly registryPlainHttp: Setting<boolean> = delivery.REGISTRY_PLAIN_HTTP;
   /** The address of the health and metrics endpoints; undefined disables them. */
-  readonly httpAddress: Setting<values.HttpAddress | undefined> = {
-    flag: "--http-address",
-    value: "HOST:PORT",
-    environment: ["KEELSON_HTTP_ADDRESS"],
-    commands: ["run", "rbac"],
-    parse: values.parseHttpAddress,
-    default: "127.0.0.1:10270",
-    accepts: "HOST:PORT, [IPv6]:PORT, :PORT, or off",
-    help: "address of probes, /metrics and the dashboard; on loopback, there is no TLS and /metrics is open; a busy port is a warning",
-  };
-  readonly httpRequireToken: Setting<boolean> = {
-    flag: "--http-require-token",
-    environment: ["KEELSON_HTTP_REQUIRE_TOKEN"],
-    commands: ["run", "rbac"],
-    ...SWITCH,
-    help: "require a token for /metrics on loopback too, as on other addresses",
-  };
+  readonly httpAddress: Setting<values.HttpAddress | undefined> = HTTP_ADDRESS;
+  readonly httpRequireToken: Setting<boolean> = HTTP_REQUIRE_TOKEN;
   /** PEM certificate for HTTPS. Default: plain HTTP on loopback, and a self-signed certificate on other addresses. */
-  readonly httpTlsCert: Setting<string | undefined> = {
-    flag: "--http-tls-cert",
-    value: "FILE",
-    environment: ["KEELSON_HTTP_TLS_CERT"],
-    commands: ["run"],
-    ...OPTIONAL_PATH,
-    default: "none on loopback, else self-signed",
-    help: "certificate for HTTPS (PEM), reloaded when it is renewed",
-  };
-  readonly httpTlsKey: Setting<string | undefined> = {
-    flag: "--http-tls-key",
-    value: "FILE",
-    environment: ["KEELSON_HTTP_TLS_KEY"],
-    commands: ["run"],
-    ...OPTIONAL_PATH,
-    default: "none",
-    help: "key of that certificate (PEM)",
-  };
+  readonly httpTlsCert: Setting<string | undefined> = HTTP_TLS_CERT;
+  readonly httpTlsKey: Setting<string | undefined> = HTTP_TLS_KEY;
   /** The cluster's display name; "" if it is not set. */
   readonly clusterName: Setting<string> = {
     flag: "--cluster-name",
@@ -404,9 +328,3 @@ export class SettingsTable {
 
 /** The definitions of all settings. */
 export const SETTINGS: SettingsTable = new SettingsTable();
-
-/** Parses a custom prune list. A whitespace-only value selects the default list, as in kube-addon-manager. */
-function parseOverride(text: string): ReturnType<typeof parsePruneList> {
-  const parsed = parsePruneList(text);
-  return parsed.kind === "ok" && parsed.value.length === 0 ? values.ok(defaultPruneList()) : parsed;
-}

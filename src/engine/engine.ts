@@ -27,7 +27,8 @@ import { createParts } from "./parts.ts";
 import { type Plan, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
-import { forgetRemovedJobs, restoreState, savedState } from "./saved-state.ts";
+import { RemovedJobs } from "./removed-jobs.ts";
+import { restoreState, savedState } from "./saved-state.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { engineStatus } from "./status.ts";
 import { refuseUnknownHolds } from "./unknown-holds.ts";
@@ -59,6 +60,7 @@ export class Engine {
   readonly #declarations: Declarations = new Declarations((input) => this.#adopt(input));
   readonly #scheduler: Scheduler;
   readonly #search: InitialSearch;
+  readonly #removedJobs: RemovedJobs;
   #scope: Scope = { kinds: [], unserved: [] };
   #signal: AbortSignal | undefined;
   #mode: "watch" | "list" = "watch";
@@ -66,7 +68,6 @@ export class Engine {
   #isListed = false;
   /** The last pass found everything in sync. */
   #wasQuiet = false;
-  #awaitsSource = false;
   /** Whether the first desired set has been passed to `declare`. Until then, nothing is watched or known. */
   #isDeclared = false;
   #hasOpenedWatches = false;
@@ -98,6 +99,8 @@ export class Engine {
     this.#worker = parts.worker;
     this.#unserved = parts.unserved;
     this.#lifted = parts.lifted;
+    const onChange = (): void => options.listener.onStatus();
+    this.#removedJobs = new RemovedJobs(parts, { clock: cluster.clock, isSynced: () => this.#isSynced, onChange });
   }
 
   /** Starts watching, until `signal` fires. In `list` mode, {@link sync} lists once instead. */
@@ -301,7 +304,7 @@ export class Engine {
 
   /** The state that must survive a restart. */
   state(): EngineState {
-    if (this.#isDeclared) this.#forgetRemovedJobs();
+    if (this.#isDeclared) this.#removedJobs.forget(this.#mode === "watch" ? this.#signal : undefined);
     return savedState(
       {
         judge: this.#judge,
@@ -313,23 +316,6 @@ export class Engine {
       },
       { isSynced: this.#isSynced, isSearched: this.#search.isDone },
     );
-  }
-
-  /** Checks again once the source has stopped changing, because no other event may follow before a Job returns. */
-  #forgetRemovedJobs(): void {
-    const againMs = forgetRemovedJobs(
-      { judge: this.#judge, objects: this.#objects, jobs: this.#jobs },
-      this.#isSynced,
-      this.#cluster.clock.monotonic(),
-    );
-    if (againMs === Infinity || this.#awaitsSource || this.#mode !== "watch") return;
-    this.#awaitsSource = true;
-    const check = (): void => {
-      this.#awaitsSource = false;
-      this.#forgetRemovedJobs();
-      this.#options.listener.onStatus();
-    };
-    this.#cluster.clock.sleep(againMs, this.#signal).then(check, () => {});
   }
 
   /** The state for health probes, without iterating over objects. */

@@ -14,7 +14,7 @@
 export { type IssuedKubeconfig, requestToken } from "./access/issue-kubeconfig.ts";
 export type { KubeconfigReport } from "./access/kubeconfig.ts";
 export { kubeconfig } from "./access/kubeconfig.ts";
-export type { Permission, PermissionsInput } from "./access/permissions.ts";
+export type { Permission, PermissionsInput } from "./access/permission.ts";
 export { rbac } from "./access/rbac.ts";
 export type { RbacNames } from "./access/rbac-objects.ts";
 export { add } from "./add/add.ts";

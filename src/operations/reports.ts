@@ -11,7 +11,7 @@ import type { RevisionSummary } from "../history/index.ts";
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";
 import type { ChartVersion } from "../render/index.ts";
-import type { Permission } from "./access/permissions.ts";
+import type { Permission } from "./access/permission.ts";
 
 /**
  * The results of operations, as plain data. They are printed as tables, or unchanged with `-o json|yaml`, so field

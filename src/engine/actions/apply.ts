@@ -1,72 +1,32 @@
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import type { ApiResource, WriteResult } from "../../kube/index.ts";
+import type { WriteResult } from "../../kube/index.ts";
 import {
   describeRef,
-  dropUpdateEntry,
-  entryOf,
-  equalJson,
-  type FieldSet,
-  giveUpPatch,
-  isJsonObject,
   type JsonPatch,
   type KubeObject,
   leakPatch,
   type ManagersMigration,
-  migrateApiVersion,
-  ParentRepair,
   restoreOwnershipPatch,
-  stringifyJson,
 } from "../../object/index.ts";
 import type { Executed } from "../change-set.ts";
-import { type Cluster, recordOf, targetOf } from "../cluster.ts";
-import type { DesiredObject } from "../desired.ts";
-import { bodyOf, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired-tree.ts";
+import { type Cluster, recordOf } from "../cluster.ts";
+import { desiredTree, ignoresFields, initialTree } from "../desired-tree.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { yieldsFields } from "../yielded-fields.ts";
 import { isAdoption } from "./adoption.ts";
+import { migrateStored, migrateVersions, replaceParents } from "./apply-repairs.ts";
+import { type Attempt, giveUp, patchLive, replacedMeanwhile, sendApply } from "./attempt.ts";
 import { handOverOf } from "./hand-over.ts";
-import { rejectIfHeadless } from "./headless.ts";
 import { heldRecreationOf } from "./held-change.ts";
-import { dropsStoredVersion, migrateStorage, storageMigration } from "./migrate-storage.ts";
+import { dropsStoredVersion } from "./migrate-storage.ts";
 import { mayRecreate, recreate } from "./recreate.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { driftOfReplaced } from "./replaced-object.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
-/** Maximum number of read-and-patch attempts on an object that keeps changing. */
-const MAX_ATTEMPTS = 4;
-/** Errors with which the server may reject our patch, other than a conflict. */
-const REFUSALS = ["Invalid", "Immutable", "BadRequest", "Forbidden"] as const;
-
 const TOOK_OVER = "took over the fields of its former field manager";
 const UNKNOWN_FIELDS =
   "it was restored without managedFields, and its manifest has changed since the backup: fields that only the earlier manifest had are not removed";
-
-/** The state of one apply of an object, shared by all its retries and repairs. */
-interface Attempt {
-  readonly cluster: Cluster;
-  readonly step: ApplyStep | CreateStep;
-  readonly desired: DesiredObject;
-  readonly resource: ApiResource;
-  readonly signal: AbortSignal;
-  /** The object to apply; see {@link sendApply}. */
-  tree: KubeObject;
-  readonly isAdopted: boolean;
-  /** The uid that the object must have; undefined if it may be created. */
-  uid: string | undefined;
-  /** The resourceVersion that the first write requires. Undefined if any version will do, and after the first write. */
-  onlyAt: string | undefined;
-  readonly mayRecreate: boolean;
-  /** Whether the live object must be read first, because the request body depends on it. */
-  readonly needsLive: boolean;
-  readonly remarks: string[];
-  readonly warnings: Set<string>;
-  /**
-   * Fields that lost their owner because `takeOver` dropped a managedFields entry. If such a field still has no owner after
-   * the apply, it is deleted.
-   */
-  readonly orphaned: FieldSet[];
-}
 
 /**
  * Applies one object in Reconcile mode: takes over fields from client-side tools, then sends a forced server-side apply.
@@ -121,30 +81,6 @@ async function prepareOwnership(attempt: Attempt, { live, desired, reason }: App
   await giveUp(attempt);
 }
 
-/** Kinds that users or autoscalers may scale. */
-const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
-
-/**
- * Removes some fields from our managedFields entry, so that an apply that omits them does not delete them. The fields are
- * those in `keelson.dev/ignore-fields`, and `spec.replicas` if the manifest omits it. Returns the object if it was patched.
- * If an apply has just set the ignored fields, pass that apply's object as `applied`.
- */
-async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
-  const {
-    cluster: { identity },
-    desired,
-    tree,
-    isAdopted,
-  } = attempt;
-  const omitsReplicas = SCALED.has(tree.kind) && isJsonObject(tree.spec) && tree.spec.replicas === undefined;
-  if (!omitsReplicas && !ignoresFields(desired)) return undefined;
-  const trees = {
-    desired: desiredTree(desired, identity, isAdopted),
-    initial: applied ?? initialTree(desired, identity),
-  };
-  return patchLive(attempt, (live) => giveUpPatch(live, identity.manager, trees));
-}
-
 async function applyWithRepairs(attempt: Attempt): Promise<WriteResult> {
   const used = new Set<Repair>();
   for (;;) {
@@ -197,42 +133,6 @@ async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
 /** Whether the object was replaced by one with a different uid. */
 function isUidMismatch(error: KeelsonError): boolean {
   return error.causes.some((cause) => cause.field === "metadata.uid");
-}
-
-/** Applies the manifest. If some fields are left to other managers, reads the live object first to build the request. */
-async function sendApply(attempt: Attempt): Promise<WriteResult> {
-  const {
-    cluster: { client, identity },
-    resource,
-    desired,
-    isAdopted,
-    signal,
-  } = attempt;
-  if (!attempt.needsLive) return sendTree(attempt);
-  const plain = desiredTree(desired, identity, isAdopted);
-  const live = await client.get(resource, targetOf(desired.ref), { signal }).catch((error: unknown) => {
-    if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
-    return undefined;
-  });
-  if (live !== undefined) requireSame(attempt, live);
-  attempt.tree =
-    live === undefined ? (initialTree(desired, identity) ?? plain) : treeOnto(live, desired, { identity, isAdopted });
-  if (equalJson(attempt.tree, plain)) return sendTree(attempt);
-  const result = await sendTree(attempt, live?.metadata);
-  return { ...result, object: (await giveUp(attempt, attempt.tree)) ?? result.object };
-}
-
-async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promise<WriteResult> {
-  const { cluster, resource, desired, signal } = attempt;
-  const { uid = attempt.uid, resourceVersion = attempt.onlyAt } = onto ?? {};
-  const options = { fieldManager: cluster.identity.manager, force: true, signal } as const;
-  const result = await sendDroppingNulls(attempt.tree, (tree) =>
-    cluster.client.apply(resource, targetOf(desired.ref), bodyOf(tree, uid, resourceVersion), options),
-  );
-  attempt.onlyAt = undefined;
-  for (const warning of result.warnings) attempt.warnings.add(warning);
-  rejectIfHeadless(result.object, desired);
-  return result;
 }
 
 /**
@@ -294,45 +194,6 @@ async function finish(attempt: Attempt, step: ApplyStep | CreateStep, first: Wri
   return { outcome, live, remarks: attempt.remarks, warnings: [...attempt.warnings] };
 }
 
-/**
- * Reads the object and sends the patch that `compute` builds from it, guarded by resourceVersion, retrying on conflict.
- * Returns the patched object, or undefined if there is nothing to patch or the object is gone.
- */
-async function patchLive(
-  attempt: Attempt,
-  compute: (live: KubeObject) => JsonPatch | undefined,
-): Promise<KubeObject | undefined> {
-  const { cluster, resource, desired, signal } = attempt;
-  const target = targetOf(desired.ref);
-  for (let tries = 1; ; tries += 1) {
-    try {
-      const live = await cluster.client.get(resource, target, { signal });
-      requireSame(attempt, live);
-      const patch = compute(live);
-      if (patch === undefined) return undefined;
-      const body = stringifyJson(patch);
-      const options = { fieldManager: cluster.identity.manager, signal } as const;
-      const { object } = await cluster.client.patch(resource, target, { type: "json", body }, options);
-      attempt.onlyAt = undefined;
-      return object;
-    } catch (error) {
-      if (isKeelsonError(error, "NotFound")) return undefined;
-      if (!isKeelsonError(error, "Conflict") || tries >= MAX_ATTEMPTS || attempt.onlyAt !== undefined) throw error;
-    }
-  }
-}
-
-/** Throws if the live object has another uid, or has changed since the plan was created. */
-function requireSame({ uid, onlyAt, desired }: Attempt, { metadata }: KubeObject): void {
-  if (uid !== undefined && metadata.uid !== uid) throw replacedMeanwhile(desired);
-  if (onlyAt === undefined || metadata.resourceVersion === onlyAt) return;
-  throw new KeelsonError("Conflict", `${describeRef(desired.ref)}: it changed after the plan was created`);
-}
-
-function replacedMeanwhile({ ref }: DesiredObject, cause?: KeelsonError): KeelsonError {
-  return new KeelsonError("Conflict", `${describeRef(ref)}: it was deleted and recreated in the meantime`, { cause });
-}
-
 /** Takes an object of a package from Flux or Argo CD. Returns whether it was patched. */
 async function handOver(attempt: Attempt): Promise<boolean> {
   const { cluster, desired, tree } = attempt;
@@ -358,69 +219,4 @@ async function migrateOwners(
   if (!attempt.remarks.includes(TOOK_OVER)) attempt.remarks.push(TOOK_OVER);
   await giveUp(attempt);
   return true;
-}
-
-async function migrateVersions(attempt: Attempt): Promise<undefined> {
-  const patched = await patchLive(attempt, (live) => migrateApiVersion(live)?.patch);
-  if (patched !== undefined) attempt.remarks.push("migrated managedFields from a version that is no longer served");
-}
-
-/** Migrates stored custom resources. A version that the manifest removes stays in the CRD until no object uses it. */
-async function migrateStored(attempt: Attempt): Promise<undefined> {
-  const { cluster, resource, desired, signal, tree } = attempt;
-  const { ref } = desired;
-  const live = await cluster.client.get(resource, targetOf(ref), { signal });
-  requireSame(attempt, live);
-  const migration = storageMigration(live, tree);
-  if (migration === undefined) return;
-  const { between, dropped, storage } = migration;
-  await sendTree({ ...attempt, tree: between });
-  attempt.onlyAt = undefined;
-  const count = await migrateStorage(cluster, { ref, resource, migration }, signal);
-  attempt.remarks.push(
-    `rewrote ${count} ${migration.resource.kind} in ${storage}, so that ${dropped.join(", ")} can be dropped`,
-  );
-}
-
-/**
- * Repairs a rejected apply. Patches the list item or struct around each invalid field, applies again, and removes the
- * patch's Update entry from managedFields. If the patch or the apply is rejected, the next patch replaces a larger part.
- * Only fields named in `first`, the original error, are repaired. If all attempts fail, throws the last apply's error,
- * because an error about one of our patches would mean nothing to the user.
- */
-async function replaceParents(attempt: Attempt, first: KeelsonError): Promise<WriteResult> {
-  const repair = new ParentRepair(attempt.tree, first.causes);
-  for (let refusal = first; ; ) {
-    const patched = await replaceOnce(attempt, repair);
-    if (patched === undefined) throw refusal;
-    attempt.remarks.push(`replaced fields that server-side apply cannot revert: ${repair.paths}`);
-    try {
-      return await applyAfter(attempt, patched);
-    } catch (error) {
-      if (!isKeelsonError(error, "Invalid")) throw error;
-      refusal = error;
-      repair.applyRefused(error.causes);
-    }
-  }
-}
-
-/** Sends repair patches until the server accepts one. Returns the patched object, or undefined if all are rejected. */
-async function replaceOnce(attempt: Attempt, repair: ParentRepair): Promise<KubeObject | undefined> {
-  for (;;) {
-    try {
-      return await patchLive(attempt, (live) => repair.next(live));
-    } catch (error) {
-      if (!isKeelsonError(error, ...REFUSALS)) throw error;
-      if (error.code !== "Invalid") return undefined;
-      repair.patchRefused(error.causes);
-    }
-  }
-}
-
-async function applyAfter(attempt: Attempt, patched: KubeObject): Promise<WriteResult> {
-  const { manager } = attempt.cluster.identity;
-  const result = await sendApply(attempt);
-  if (entryOf(patched, manager, "Update") === undefined) return result;
-  const cleaned = await patchLive(attempt, (live) => dropUpdateEntry(live, manager)?.patch);
-  return cleaned === undefined ? result : { ...result, object: cleaned };
 }

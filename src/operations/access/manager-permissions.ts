@@ -1,6 +1,6 @@
 import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
 import type { Discovery } from "../../kube/index.ts";
-import type { Permission } from "./permissions.ts";
+import type { Permission } from "./permission.ts";
 
 /**
  * The permissions to read whether Flux, Argo CD or k3s manages an object or a release. With a `cluster`, they are for the kinds

@@ -1,7 +1,6 @@
-import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE, workloadResource } from "../../controllers/addon/index.ts";
+import { SYSTEM_NAMESPACE, workloadResource } from "../../controllers/addon/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../../engine/index.ts";
-import { DASHBOARD_KEYS_NAME, failuresName, overridesName, revertedName } from "../../history/index.ts";
-import type { ApiResource, Discovery } from "../../kube/index.ts";
+import { failuresName, overridesName } from "../../history/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import {
   fieldOf,
@@ -15,52 +14,9 @@ import {
   parseJson,
 } from "../../object/index.ts";
 import { usesHostNetwork } from "../../readiness/index.ts";
+import { eventPermissions, ownPermissions } from "./own-permissions.ts";
+import { type Permission, type PermissionsInput, permissionsTo } from "./permission.ts";
 import { listedForWebhooks } from "./webhook-permissions.ts";
-
-/** One RBAC permission: a verb on a resource. */
-export interface Permission {
-  /** "" for the whole cluster. */
-  readonly namespace: string;
-  readonly group: string;
-  /** The resource's plural name, such as `configmaps`. */
-  readonly resource: string;
-  readonly verb: string;
-  /** The resourceNames; empty for all objects. */
-  readonly names: readonly string[];
-}
-
-/** The input of {@link computePermissions}. */
-export interface PermissionsInput {
-  readonly desired: DesiredSet;
-  /** The objects in `--admission-controls-path`, such as LimitRanges. */
-  readonly admission: DesiredSet;
-  /** The hook objects of the Helm charts. */
-  readonly hooks?: readonly DesiredObject[];
-  /** The namespaces that charts are installed in. Keelson searches them for Helm releases to take over. */
-  readonly releaseNamespaces?: readonly string[];
-  /** The kinds that Keelson may prune automatically, limited to those that the API server serves. */
-  readonly pruned: readonly ApiResource[];
-  /** The name of the add-on set; "" for the default set. */
-  readonly set: string;
-  /** Whether Keelson maintains an ApplySet parent object for these add-ons. */
-  readonly isApplySet: boolean;
-  /** Whether automatic rollback is enabled for any add-on. */
-  readonly rollsBack?: boolean;
-  /** Whether any add-on depends on another. */
-  readonly hasDependencies?: boolean;
-  /** Whether Keelson stores a copy of the overrides (local patches to add-ons) in the cluster. */
-  readonly hasOverrides?: boolean;
-  /** The ConfigMaps and Secrets that charts take values from. */
-  readonly valuesFrom?: readonly { readonly kind: string; readonly name: string }[];
-  readonly election: "follow" | "lease" | "always";
-  /** Whether the daemon serves HTTP, and so checks its clients' credentials. */
-  readonly servesHttp: boolean;
-  /** The namespace that stores the revisions (copies of the applied objects). Undefined if none are kept. */
-  readonly revisionNamespace: string | undefined;
-  /** True if the manifests' Namespaces exist before the daemon starts. Only then can they contain the daemon's Roles. */
-  readonly hasNamespaces: boolean;
-  readonly discovery: Pick<Discovery, "find">;
-}
 
 const PODS = { group: "", resource: "pods" };
 const NODES = { group: "", resource: "nodes" };
@@ -224,18 +180,6 @@ export function declaredNamespaces(desired: DesiredSet): readonly string[] {
   return objects.filter(({ ref }) => ref.group === "" && ref.kind === "Namespace").map(({ ref }) => ref.name);
 }
 
-function permissionsTo(
-  { group, resource }: Pick<ApiResource, "group" | "resource">,
-  namespace: string,
-  verbs: readonly string[],
-  names: readonly string[] = [],
-): readonly Permission[] {
-  // A variable from the cluster stays as it is written, and may stand for any name.
-  const isOpen = (text: string): boolean => text.includes("${");
-  const where = { namespace: isOpen(namespace) ? "" : namespace, names: names.some(isOpen) ? [] : names };
-  return verbs.map((verb) => ({ ...where, group, resource, verb }));
-}
-
 function overridePermissions({ set, hasOverrides }: PermissionsInput): readonly Permission[] {
   const verbs = hasOverrides === true ? ["get", "create", "patch"] : [];
   return permissionsTo({ group: "", resource: "secrets" }, SYSTEM_NAMESPACE, verbs, [overridesName(set)]);
@@ -250,69 +194,6 @@ function valuesPermissions({ valuesFrom = [] }: PermissionsInput): readonly Perm
       [name],
     ),
   );
-}
-
-function eventPermissions(namespace: string): readonly Permission[] {
-  return permissionsTo({ group: "events.k8s.io", resource: "events" }, namespace, ["create", "patch"]);
-}
-
-/** The permissions that Keelson needs for itself, regardless of which add-ons it manages. */
-function ownPermissions({
-  set,
-  isApplySet,
-  election,
-  servesHttp,
-  revisionNamespace,
-}: PermissionsInput): readonly Permission[] {
-  const { statusConfigMap, controlConfigMap, nodesConfigMap, applySetConfigMap } = namesOf(set);
-  const configMaps = { group: "", resource: "configmaps" };
-  const leases = { group: "coordination.k8s.io", resource: "leases" };
-  const at = SYSTEM_NAMESPACE;
-  const ofDirectories = permissionsTo(configMaps, at, ["get", "patch"], [nodesConfigMap]);
-  const ofElection = {
-    follow: [
-      ...permissionsTo(leases, KUBE_SYSTEM, ["get", "list", "watch"], ["kube-controller-manager"]),
-      ...ofDirectories,
-      // Keelson compares the nodes' copies of the add-on directory. It reads Nodes to check whether the node with the
-      // newest copy still exists, and whether the cluster has only one node.
-      ...permissionsTo({ group: "", resource: "nodes" }, "", ["get", "list"]),
-    ],
-    // `create` is granted for all Leases, because RBAC cannot restrict that verb by resource name.
-    lease: [
-      ...permissionsTo(leases, KUBE_SYSTEM, ["get", "patch"], [`keelson-addon${set === "" ? "" : `-${set}`}`]),
-      ...permissionsTo(leases, KUBE_SYSTEM, ["create"]),
-      ...ofDirectories,
-    ],
-    always: [],
-  }[election];
-  const ofHttp = [
-    ...permissionsTo({ group: "authentication.k8s.io", resource: "tokenreviews" }, "", ["create"]),
-    ...permissionsTo({ group: "authorization.k8s.io", resource: "subjectaccessreviews" }, "", ["create"]),
-    ...permissionsTo({ group: "", resource: "secrets" }, at, ["get"], [DASHBOARD_KEYS_NAME]),
-  ];
-  const ofHistory = ["get", "list", "create", "delete"];
-  return [
-    ...(revisionNamespace === undefined
-      ? []
-      : permissionsTo({ group: "", resource: "secrets" }, revisionNamespace, ofHistory)),
-    ...permissionsTo({ group: "", resource: "serviceaccounts" }, KUBE_SYSTEM, ["get"], ["default"]),
-    ...permissionsTo(configMaps, at, ["get", "patch"], [statusConfigMap]),
-    // The daemon writes the environment, the actions of dashboard users, and the entries that stop earlier releases.
-    ...permissionsTo(configMaps, at, ["get", "patch"], [controlConfigMap]),
-    ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [applySetConfigMap]) : []),
-    ...(isApplySet ? permissionsTo(configMaps, KUBE_SYSTEM, ["create"]) : []),
-    ...permissionsTo(configMaps, at, ["create"]),
-    // The next two permissions let Keelson import, once, the state that an older Keelson version kept in kube-system.
-    ...permissionsTo(configMaps, KUBE_SYSTEM, ["get", "patch"], [statusConfigMap]),
-    ...permissionsTo(configMaps, KUBE_SYSTEM, ["get"], [controlConfigMap]),
-    ...permissionsTo(configMaps, at, ["list", "watch"], [statusConfigMap, controlConfigMap]),
-    ...ofElection,
-    ...eventPermissions(at),
-    ...permissionsTo({ group: "apiextensions.k8s.io", resource: "customresourcedefinitions" }, "", ["list", "watch"]),
-    ...permissionsTo({ group: "apiregistration.k8s.io", resource: "apiservices" }, "", ["list", "watch"]),
-    ...permissionsTo({ group: "", resource: "secrets" }, at, ["get", "create", "patch"], [revertedName(set)]),
-    ...(servesHttp ? ofHttp : []),
-  ];
 }
 
 /** Further permissions that the API server requires of any client that writes this object. */

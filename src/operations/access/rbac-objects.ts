@@ -1,5 +1,5 @@
 import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
-import type { Permission } from "./permissions.ts";
+import type { Permission } from "./permission.ts";
 
 /** The names of the RBAC objects and of their subject. */
 export interface RbacNames {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { ManualClock } from "../async/index.ts";
 import { FinishedJobs } from "./live/finished-jobs.ts";
-import { forgetRemovedJobs } from "./saved-state.ts";
+import { forgetRemovedJobs } from "./removed-jobs.ts";
 
 it.each([
   ["is forgotten if its package has dropped it", [], 0, Infinity],
