@@ -59,7 +59,7 @@ export class StoredOrder implements RemovalOrder {
     const manifests =
       addon.source?.plain ?? addon.history.findLast(({ version }) => isInstalled(version))?.version.manifests;
     const ofObjects = [...(manifests?.members.values() ?? [])].flatMap(({ after = [] }) => after);
-    const after = [...new Set([...addon.settings.after, ...ofObjects])];
+    const after = [...new Set([...addon.settings.after, ...(addon.settings.installAfter ?? []), ...ofObjects])];
     this.#after.set(addon, after);
     return after;
   }
