@@ -1,4 +1,6 @@
 import { createHash } from "node:crypto";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import {
   archiveOf,
@@ -259,6 +261,85 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     await must("adopt helm/db", "apply DIR");
 
     expect([(await fields()).url, await fields("login")]).toEqual([`db://user:${password}@host/two`, login]);
+  });
+
+  it("keeps a hash that a user has rotated with its looked-up password, and repairs a declared password", async () => {
+    const template = LOOKED_UP + CLAIM + secret(`password: '{{ $p }}'\nlogin: '{{ htpasswd "user" $p }}'\ngiven: a`);
+    const { fields, must, patch } = await installed(db(template));
+    const rotated = { password: "rotated-by-hand", login: "user:the-new-hash" };
+
+    await patch({ ...rotated, given: "drift" });
+    await must("apply DIR");
+
+    expect(await fields()).toEqual({ ...rotated, given: "a" });
+  });
+
+  it("is rolled back with its current passwords although Helm is missing", async () => {
+    const template = LOOKED_UP + CLAIM + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key");
+    const { apply, fields, must, patch, data } = await installed(db(template));
+    await must("refresh db");
+    await apply(db(template, "two"));
+    const key = await fields("key");
+
+    await patch({ password: "rotated-by-hand" });
+    await must("rollback db", "apply DIR --helm /nonexistent");
+
+    expect([await data("app"), await fields("key")]).toEqual([{ v: "one" }, key]);
+    expect((await fields()).url).toBe("db://user:rotated-by-hand@host/one");
+  });
+
+  it("leaves a looked-up field to the cluster, in a repair, a rollback and a recreation", async () => {
+    const template = LOOKED_UP + CLAIM + WITH_URL + configMap("copy", "{{ $p }}");
+    const { apply, fields, must, patch, remove, data, run } = await installed(db(template));
+    await apply(db(template, "two"));
+    const rotated = (v: string) => ({ password: "user", url: `db://user:user@host/${v}` });
+
+    await patch({ password: "rotated-by-hand", url: "drift" });
+    await must("apply DIR");
+    expect(await fields()).toEqual({ password: "rotated-by-hand", url: "db://user:rotated-by-hand@host/two" });
+    await patch({ password: "user" });
+    await must("rollback db", "apply DIR");
+    expect([await fields(), await data("copy")]).toEqual([rotated("one"), { v: "user" }]);
+    await remove();
+    await must("resume db", "apply DIR");
+
+    expect(await fields()).toEqual(rotated("two"));
+    expect((await run("plan DIR")).code).toBe(0);
+  });
+
+  it("is also one whose custom resource owns a claim", async () => {
+    const crd = {
+      ...{
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: "stores.example.test" },
+      },
+      spec: {
+        ...{ group: "example.test", scope: "Namespaced", names: { kind: "Store", plural: "stores" } },
+        versions: [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }],
+      },
+    };
+    const store = "---\napiVersion: example.test/v1\nkind: Store\nmetadata: {name: db}\n";
+    const template = `${LOOKED_UP + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key")}---\n${JSON.stringify(crd)}\n${store}`;
+    const { apply, fields, client, patch, must, root, run } = await installed(db(template));
+    const key = await fields("key");
+    const { uid } = JSON.parse(
+      (await client.raw("GET", "/apis/example.test/v1/namespaces/default/stores/db")).body,
+    ).metadata;
+    const claim = {
+      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
+      metadata: { name: "db-1", ownerReferences: [{ apiVersion: "example.test/v1", kind: "Store", name: "db", uid }] },
+      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+    };
+    await client.raw("POST", "/api/v1/namespaces/default/persistentvolumeclaims", { body: JSON.stringify(claim) });
+
+    await patch({ password: "rotated-by-hand" });
+    await must("apply DIR");
+    await apply(db(template, "two"));
+    rmSync(join(root, "db"), { recursive: true });
+    await run("apply DIR --yes");
+
+    expect([(await fields()).url, await fields("key")]).toEqual(["db://user:rotated-by-hand@host/two", key]);
   });
 });
 

@@ -11,6 +11,7 @@ import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { HOOK_OBJECT_STEPS } from "./hook-objects.ts";
 import { INTERRUPTED_STEPS } from "./interrupted-upgrades.ts";
+import { KEPT_PASSWORD_STEPS } from "./kept-passwords.ts";
 import { LAGGING_COMMAND_STEPS } from "./lagging-commands.ts";
 import { LATE_CHART_STEPS } from "./late-charts.ts";
 import { LATE_OBJECT_STEPS } from "./late-objects.ts";
@@ -60,6 +61,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...SLOW_COPY_STEPS,
   ...SINGLE_EDIT_STEPS,
   ...LOST_DATA_STEPS,
+  ...KEPT_PASSWORD_STEPS,
 };
 
 /** All kinds of steps, including those that need `History.hasEnvironments` or `History.baseline`. */

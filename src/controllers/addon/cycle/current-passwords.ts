@@ -6,19 +6,17 @@ import { exchanged, mapFields, type Passwords, textsOf, withDropped } from "../.
 import {
   type Addon,
   activeOf,
-  type Version as Decided,
   isInstalled,
   type Manifests,
   type Member,
   manifestsOf,
   renderOf,
+  type Version,
 } from "../decide/index.ts";
 import type { Bodies } from "../store/index.ts";
 import { bodyKeyOf, memberFor } from "../store/members.ts";
 import { storesVolumes, valuesOf } from "../store/rendered.ts";
 
-/** `passwords` are those in its manifests. Default: those of the render. */
-type Version = Decided & { readonly passwords?: Passwords | undefined };
 type Texts = ReadonlyMap<string, string>;
 
 /** The last result for a version's manifests. Decisions ask for it again and again. */

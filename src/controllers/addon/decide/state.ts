@@ -216,6 +216,8 @@ export interface Version {
   /** The package is `EnsureExists` and this is an upgrade, so it changes no existing object and runs no hook. */
   readonly isDeferred?: boolean | undefined;
   readonly manifests: Manifests;
+  /** The passwords in those manifests. Default: those of the render. */
+  readonly passwords?: RenderDetails["passwords"];
 }
 
 /** One period in which a version was active. */

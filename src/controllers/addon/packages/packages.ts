@@ -29,6 +29,7 @@ import { passwordsOf } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { namespaceStep } from "./recreated-namespace.ts";
 import { RenderSteps } from "./render-steps.ts";
+import { Rotations } from "./rotations.ts";
 import type { Step } from "./step.ts";
 import { Steps } from "./steps.ts";
 import { activeRender, lastRender, loadRender } from "./stored-render.ts";
@@ -50,6 +51,7 @@ const AWAITS_INSTALLATIONS = {
 export class Packages {
   /** The warnings about other managers, for plain add-ons too. */
   readonly managers: ManagerWarnings;
+  readonly rotations: Rotations;
   readonly #capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
   readonly #files: PackageFiles;
@@ -74,6 +76,7 @@ export class Packages {
     this.#files = new PackageFiles(ports);
     this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
     this.#renders = new RenderSteps(ports, this.#files, this.#capabilities);
+    this.rotations = new Rotations(ports, this.#files, () => this.#renders.programs());
     this.managers = new ManagerWarnings(ports, () => this.#files.copies);
     this.#webhooks = new NewWebhooks(ports, this.#steps);
   }
@@ -153,7 +156,7 @@ export class Packages {
 
   /** Whether a step or a check of other managers is running, or a hook waits for objects to be applied. */
   get isBusy(): boolean {
-    return this.#steps.running.size > 0 || this.#isWaiting || this.managers.isReading;
+    return this.#steps.running.size > 0 || this.isRendering || this.#isWaiting || this.managers.isReading;
   }
 
   /** Whether a step other than a hook is running. */
@@ -163,7 +166,8 @@ export class Packages {
 
   /** A promise for each running step other than a hook. None rejects. */
   get renders(): readonly Promise<void>[] {
-    return [...this.#steps.running.values()].flatMap(({ step, done }) => (step.kind === "hook" ? [] : done));
+    const steps = [...this.#steps.running.values()].flatMap(({ step, done }) => (step.kind === "hook" ? [] : done));
+    return [...steps, ...this.rotations.running];
   }
 
   /** How many steps have ended so far. */
@@ -183,6 +187,7 @@ export class Packages {
       follows ? Math.max(CHECK_MS, Math.min(intervalMs, SETTLED_APIS_MS)) : undefined,
       this.#files.settlesInMs,
       this.#steps.retriesInMs,
+      this.rotations.againInMs,
       this.managers.againInMs,
     ];
     return Math.max(1, Math.min(...times.filter((ms) => ms !== undefined)));
@@ -260,6 +265,7 @@ export class Packages {
     this.#steps.review();
     this.#isWaiting = false;
     this.managers.follow(term);
+    this.rotations.follow(term);
     if (this.isEmpty || !isUsable(view.situation)) return;
     if (followsApis && !isSinglePass && this.readsCluster) this.#pollIfDue(term);
     const byName = new Map(tasks.map((task) => [task.addon, task]));
@@ -285,6 +291,8 @@ export class Packages {
         this.#renders.syncStep(subject);
       await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
     };
+    this.rotations.follow(term);
+    await Promise.all(this.rotations.running);
     if (isUsable(view.situation)) await Promise.all(this.#all.map(previewOne));
   }
 
