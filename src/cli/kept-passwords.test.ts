@@ -11,7 +11,7 @@ import {
   inFolder,
   LACKS_PROGRAMS,
 } from "../render/packages.case.ts";
-import { cluster } from "./environments.case.ts";
+import { type Cluster, cluster } from "./environments.case.ts";
 import * as operations from "./operations.ts";
 import { runCli } from "./test-host.case.ts";
 
@@ -28,6 +28,20 @@ const APP = configMap("app", "{{ .Values.v }}");
 const RANDOM = "{{ $p := randAlphaNum 24 }}\n";
 const LOOKED_UP = `{{ $p := dig "data" "password" (randAlphaNum 24 | b64enc) (lookup "v1" "Secret" "default" "db") | b64dec }}\n`;
 const WITH_URL = secret("password: '{{ $p }}'\nurl: 'db://user:{{ $p }}@host/{{ .Values.v }}'");
+const STORE = `---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: stores.example.test}
+spec:
+  group: example.test
+  scope: Namespaced
+  names: {kind: Store, plural: stores}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+---
+apiVersion: example.test/v1
+kind: Store
+metadata: {name: db}
+`;
 const sha256 = (text = ""): string => createHash("sha256").update(text).digest("hex");
 
 const db = (template: string, v = "one", values = {}): Files =>
@@ -69,6 +83,19 @@ async function installed(files: Files) {
     refresh: (answer: string) => runCli(["refresh", "db"], { operations, environment: made.environment, answer }),
     remove: () => made.client.raw("DELETE", path("db")),
   };
+}
+
+/** Does what the operator of {@link STORE} would do. */
+async function createClaimOfStore(client: Cluster["client"]): Promise<void> {
+  const { body } = await client.raw("GET", "/apis/example.test/v1/namespaces/default/stores/db");
+  const owner = { apiVersion: "example.test/v1", kind: "Store", name: "db", uid: JSON.parse(body).metadata.uid };
+  const claim = {
+    apiVersion: "v1",
+    kind: "PersistentVolumeClaim",
+    metadata: { name: "db-1", ownerReferences: [owner] },
+    spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
+  };
+  await client.raw("POST", "/api/v1/namespaces/default/persistentvolumeclaims", { body: JSON.stringify(claim) });
 }
 
 describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () => {
@@ -307,31 +334,44 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     expect((await run("plan DIR")).code).toBe(0);
   });
 
+  it("loses neither a rotation nor an edit if its version has no record of its passwords", async () => {
+    const hash = secret("hash: '{{ print (randAlphaNum 24) .Values.v | sha256sum }}'", "hash");
+    const template = LOOKED_UP + WITH_URL + hash + STORE;
+    const { fields, client, patch, must, write, run } = await installed(db(template));
+    await createClaimOfStore(client);
+
+    await patch({ password: "rotated-by-hand" });
+    write(db(template, "two"));
+    const { out, err } = await run("apply DIR");
+    expect(out + err).toMatch(/Secret hash: data\.hash is generated, and may also depend/);
+    expect((await fields()).password).toBe("rotated-by-hand");
+    await must("adopt helm/db", "apply DIR");
+
+    expect((await fields()).url).toBe("db://user:rotated-by-hand@host/two");
+  });
+
+  it("reports an edited Secret that it cannot check, and leaves it alone", async () => {
+    const template = LOOKED_UP + WITH_URL + STORE;
+    const { apply, fields, client, patch, must, run, write } = await installed(db(template));
+    await apply(db(template, "two"));
+    await must("rollback db", "apply DIR");
+    await createClaimOfStore(client);
+
+    await patch({ password: "rotated-by-hand" });
+    const { code, out, err } = await run("apply DIR");
+
+    expect([code, (await fields()).password]).toEqual([1, "rotated-by-hand"]);
+    expect(out + err).toContain("Secret/default/db is not written until its looked-up fields are stored");
+    write(db(template, "three"));
+    await must("resume db", "apply DIR");
+    expect((await fields()).url).toBe("db://user:rotated-by-hand@host/three");
+  });
+
   it("is also one whose custom resource owns a claim", async () => {
-    const crd = {
-      ...{
-        apiVersion: "apiextensions.k8s.io/v1",
-        kind: "CustomResourceDefinition",
-        metadata: { name: "stores.example.test" },
-      },
-      spec: {
-        ...{ group: "example.test", scope: "Namespaced", names: { kind: "Store", plural: "stores" } },
-        versions: [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }],
-      },
-    };
-    const store = "---\napiVersion: example.test/v1\nkind: Store\nmetadata: {name: db}\n";
-    const template = `${LOOKED_UP + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key")}---\n${JSON.stringify(crd)}\n${store}`;
+    const template = LOOKED_UP + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key") + STORE;
     const { apply, fields, client, patch, must, root, run } = await installed(db(template));
     const key = await fields("key");
-    const { uid } = JSON.parse(
-      (await client.raw("GET", "/apis/example.test/v1/namespaces/default/stores/db")).body,
-    ).metadata;
-    const claim = {
-      ...{ apiVersion: "v1", kind: "PersistentVolumeClaim" },
-      metadata: { name: "db-1", ownerReferences: [{ apiVersion: "example.test/v1", kind: "Store", name: "db", uid }] },
-      spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
-    };
-    await client.raw("POST", "/api/v1/namespaces/default/persistentvolumeclaims", { body: JSON.stringify(claim) });
+    await createClaimOfStore(client);
 
     await patch({ password: "rotated-by-hand" });
     await must("apply DIR");

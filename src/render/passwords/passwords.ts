@@ -22,6 +22,8 @@ export interface Password {
   readonly isWhole?: boolean | undefined;
   /** The chart copies the field from the live Secret, so it belongs to the cluster. */
   readonly isLookedUp?: boolean | undefined;
+  /** A rollback has taken it for a password, because its render has no record of them. */
+  readonly isGuessed?: boolean | undefined;
 }
 
 /** By the id of their field. */

@@ -29,6 +29,11 @@ const MIN_GUESSED = 8;
 
 /** The passwords of the version that ran last. Undefined if the package has no data, or an earlier release rendered it. */
 export function currentPasswords(addon: Addon): Passwords | undefined {
+  const passwords = lastPasswords(addon);
+  return Object.values(passwords ?? {}).some(({ isGuessed }) => isGuessed) ? undefined : passwords;
+}
+
+function lastPasswords(addon: Addon): Passwords | undefined {
   const version = addon.history.findLast((entry) => isInstalled(entry.version))?.version;
   return version && passwordsOf(addon, version);
 }
@@ -42,7 +47,7 @@ export function withCurrentPasswords(
   version: Version,
   { bodies, addon, isRollback }: { readonly bodies: Bodies; readonly addon: Addon; readonly isRollback: boolean },
 ): Version {
-  const to = currentPasswords(addon) ?? (isRollback ? guessedPasswords(bodies, addon, version) : undefined);
+  const to = lastPasswords(addon) ?? (isRollback ? guessedPasswords(bodies, addon, version) : undefined);
   return to === undefined ? version : withPasswords(version, { bodies, addon, to });
 }
 
@@ -133,5 +138,6 @@ function guessedPasswords(bodies: Bodies, addon: Addon, version: Version): Passw
     if (changed.some(([, other]) => other !== text && text.includes(other))) return [[id, { parts: [] }] as const];
     return earlier.get(id)?.length === text.length ? [[id, whole(text)] as const] : [];
   });
-  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  const guessed = entries.map(([id, password]) => [id, { ...password, isGuessed: true }] as const);
+  return guessed.length === 0 ? undefined : Object.fromEntries(guessed);
 }

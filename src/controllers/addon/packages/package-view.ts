@@ -51,7 +51,7 @@ export interface PackageFacts {
   readonly name: string;
   readonly found: ResolvedPackage;
   readonly addon: Addon | undefined;
-  readonly failure: StepFailure | undefined;
+  readonly failure: Pick<StepFailure, "kind" | "message"> | undefined;
   readonly isBeingWritten: boolean;
 }
 

@@ -366,7 +366,8 @@ export class Packages {
   }
 
   #factsOf(name: string, found: ResolvedPackage): PackageFacts {
-    const [ports, failure] = [this.#ports, this.#steps.failureOf(name)];
+    const ports = this.#ports;
+    const failure = this.#steps.failureOf(name) ?? this.rotations.failureOf(name);
     return {
       ports,
       name,

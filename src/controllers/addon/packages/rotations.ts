@@ -15,6 +15,7 @@ import { isSecretKey, ownsData } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
 import type { ProgramRenders } from "./program-renders.ts";
 import { editAddon, logEvent, type StepContext, withEditedRender } from "./step.ts";
+import type { StepFailure } from "./steps.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 import { locate } from "./take-over-managers.ts";
 
@@ -26,6 +27,15 @@ export interface Guarded {
   readonly checked: string | undefined;
   /** It is not known yet whether the chart looks anything up. Only an edit is a reason to find out. */
   readonly isUnknown: boolean;
+}
+
+interface FailedCheck {
+  readonly addon: string;
+  readonly message: string;
+  /** The digest of the Secret's manifest. Another one is checked at once. */
+  readonly digest: string;
+  /** The monotonic time of the next check. */
+  readonly retryAt: number;
 }
 
 /** Whether the write of a manifest to a guarded Secret waits. */
@@ -45,8 +55,8 @@ export class Rotations {
   readonly #programs: () => Promise<ProgramRenders>;
   readonly #checked: Map<string, string> = new Map();
   readonly #running: Map<string, Promise<void>> = new Map();
-  /** For each failed check: its error, and the monotonic time of the next one. */
-  readonly #failed: Map<string, { readonly message: string; readonly retryAt: number }> = new Map();
+  /** By key. */
+  readonly #failed: Map<string, FailedCheck> = new Map();
   readonly #secrets: WeakMap<Addon, readonly (readonly [key: string, isUnknown: boolean])[]> = new WeakMap();
 
   constructor(ports: PackagesPorts, files: PackageFiles, programs: () => Promise<ProgramRenders>) {
@@ -75,19 +85,29 @@ export class Rotations {
     return this.#failed.size === 0 ? undefined : RETRY_MS;
   }
 
+  /** Why a Secret of this package is not written. */
+  failureOf(name: string): Pick<StepFailure, "kind" | "message"> | undefined {
+    const failed = [...this.#failed.values()].find(({ addon }) => addon === name);
+    return failed && { kind: "upkeep", message: failed.message };
+  }
+
   /** Starts the checks that are due. */
   follow(term: Term): void {
     const { view, clock, onChange } = this.#ports;
     const guarded = this.guarded;
-    for (const key of this.#failed.keys()) if (view.rowOf(key)?.decision.kind !== "paused") this.#failed.delete(key);
+    for (const [key, { digest }] of this.#failed) {
+      const row = view.rowOf(key);
+      if (row?.decision.kind !== "paused" || row.desired?.digest !== digest) this.#failed.delete(key);
+    }
     for (const [key, guard] of guarded) {
       const [row, name] = [view.rowOf(key), view.state.inventory.get(key)?.addon];
       if (name === undefined || row?.desired === undefined || !["paused", "step"].includes(row.decision.kind)) continue;
       const isDelayed = this.#running.has(name) || (this.#failed.get(key)?.retryAt ?? 0) > clock.monotonic();
       if (isDelayed || !isGuarded(guard, row.live, row.desired.digest)) continue;
       const context = { ...term, name, ports: this.#ports };
+      const { digest } = row.desired;
       const done = this.#check(key, context)
-        .catch((error: unknown) => this.#fail(key, error, context))
+        .catch((error: unknown) => this.#fail(key, error, { ...context, digest }))
         .finally(() => {
           this.#running.delete(name);
           if (!term.signal.aborted) onChange();
@@ -96,11 +116,12 @@ export class Rotations {
     }
   }
 
-  #fail(key: string, error: unknown, context: StepContext): void {
+  #fail(key: string, error: unknown, context: StepContext & { readonly digest: string }): void {
     if (isAborted(error)) return;
     const message = `${key} is not written until its looked-up fields are stored: ${messageOf(error)}`;
     if (this.#failed.get(key)?.message !== message) logEvent(context, "error", message);
-    this.#failed.set(key, { message, retryAt: this.#ports.clock.monotonic() + RETRY_MS });
+    const retryAt = this.#ports.clock.monotonic() + RETRY_MS;
+    this.#failed.set(key, { addon: context.name, message, digest: context.digest, retryAt });
   }
 
   async #check(key: string, context: StepContext): Promise<void> {
@@ -113,10 +134,8 @@ export class Rotations {
     const edited = (live === undefined ? [] : fieldsOf(desired.manifest, "", live)).filter(
       ({ id, text, isSecret }) => isSecret && text !== "" && text !== (declared.get(id) ?? text),
     );
-    const isUnknown = activeRender(view.state.addons.get(name))?.details?.passwords === undefined;
-    if (isUnknown && edited.length > 0) await this.#learn(context);
-    const addon = view.state.addons.get(name);
-    const current = (addon && currentPasswords(addon)) ?? {};
+    if (edited.length > 0 && this.#passwordsOf(name) === undefined) await this.#learn(context);
+    const current = this.#passwordsOf(name) ?? {};
     const rotated = edited.flatMap(({ id, text }) => {
       const password = rotatedPassword(current[id], declared.get(id) ?? "", text);
       return password === undefined ? [] : [[id, password] as const];
@@ -129,6 +148,11 @@ export class Rotations {
     this.#failed.delete(key);
   }
 
+  #passwordsOf(name: string): Passwords | undefined {
+    const addon = this.#ports.view.state.addons.get(name);
+    return addon && currentPasswords(addon);
+  }
+
   /** Finds the passwords of a render that was stored without them. That changes no object. It needs the render's files. */
   async #learn(context: StepContext): Promise<void> {
     const { name, ports, signal } = context;
@@ -138,7 +162,7 @@ export class Rotations {
     if (addon === undefined || stored === undefined || render === undefined) return;
     if (!(await ownsData(addon, context))) return;
     if (found?.kind !== "valid" || found.input !== stored.input) {
-      const message = `only the files of the running version tell which fields those are: undo the edit of the Secret, restore those files, or let package ${name} upgrade`;
+      const message = `only the files of the running version tell which fields those are: restore those files, upgrade package ${name} to new ones, or undo the edit of the Secret`;
       throw new KeelsonError("Refused", message);
     }
     const generated = new Set([...(render.generated ?? []), ...render.hooks.filter(isSecret).map(identityOf)]);
@@ -179,8 +203,9 @@ function rotatedPassword(password: Password | undefined, declared: string, live:
 function guardedSecrets(addon: Addon): readonly (readonly [key: string, isUnknown: boolean])[] {
   const [render, members] = [activeRender(addon), [...activeOf(addon).manifests.members]];
   const secrets = members.flatMap(([key, { isGenerated }]) => (isGenerated === true && isSecretKey(key) ? key : []));
-  if (render?.details?.passwords !== undefined) {
-    const fields = Object.entries(currentPasswords(addon) ?? {}).filter(([, password]) => isOfCluster(password));
+  const passwords = currentPasswords(addon);
+  if (passwords !== undefined) {
+    const fields = Object.entries(passwords).filter(([, password]) => isOfCluster(password));
     return secrets.filter((key) => fields.some(([id]) => id.startsWith(`${key} `))).map((key) => [key, false]);
   }
   // A chart that calls `lookup` reads the cluster's APIs.
