@@ -1,6 +1,7 @@
 import { describe, expect, it, onTestFinished } from "vitest";
 import { podsOf } from "../../src/controllers/addon/health/workload-pods.ts";
 import { readinessIn } from "../../src/engine/index.ts";
+import { KeelsonError } from "../../src/errors/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
@@ -19,6 +20,7 @@ import {
   service,
   startEngine,
 } from "./addon-fixture/index.ts";
+import { beforeRequest } from "./addon-fixture/intercepted-client.ts";
 
 const container = (name = "c") => ({ name, image: "registry.example/app:1" });
 const pod = (name: string, spec: object): KubeObject =>
@@ -158,5 +160,33 @@ export function realStateCases(plane: () => Plane, admin: () => Admin): void {
         .map(({ metadata }) => metadata.name)
         .sort(),
     );
+  });
+
+  it("finishes a recreation although an admission plugin still has the deleted object in its cache", async () => {
+    const secret = (type: string): KubeObject =>
+      annotated(reconciled(object("v1", "Secret", "cached", { type })), { "keelson.dev/recreate": "allowed" });
+    let staleRequests = 0;
+    const refuse = async (): Promise<void> => {
+      if (staleRequests === 0) return;
+      staleRequests -= 1;
+      throw new KeelsonError("Forbidden", "only one can exist");
+    };
+    const outdateCache = async (): Promise<void> => {
+      staleRequests = 2;
+    };
+    const daemon = await startEngine(plane(), {
+      set: "cached",
+      through: (client) => beforeRequest(beforeRequest(client, "apply", refuse), "delete", outdateCache),
+    });
+
+    for (const type of ["example.dev/old", "example.dev/new"]) {
+      await daemon.declare(secret(type));
+      await daemon.converged();
+    }
+
+    expect(daemon.changes.map(({ outcome, remarks }) => [outcome, ...remarks])).toEqual([
+      ["created"],
+      ["created", "recreated: an immutable field changed"],
+    ]);
   });
 }

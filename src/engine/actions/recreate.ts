@@ -33,6 +33,7 @@ export function orphansDependents(kind: GroupKind): boolean {
 
 const GONE_TIMEOUT_MS = 30_000;
 const GONE_POLL_MS = 100;
+const CACHE_LAG_MS = 5_000;
 
 /**
  * Deletes and recreates an object whose immutable field changed. A dry run comes first, so that the existing object is
@@ -65,14 +66,18 @@ export async function recreate(
     ...(uid === undefined ? {} : { uid }),
     ...(resourceVersion === undefined ? {} : { resourceVersion }),
   });
-  const deadline = clock.monotonic() + GONE_TIMEOUT_MS;
+  const deletedAt = clock.monotonic();
   for (;;) {
-    const result = await client.apply(resource, targetOf(ref), bodyOf(tree, undefined), options).catch(ignoreImmutable);
+    const result = await client
+      .apply(resource, targetOf(ref), bodyOf(tree, undefined), options)
+      .catch((error: unknown) => {
+        if (!isCausedByOld(error, clock.monotonic() - deletedAt)) throw error;
+      });
     // Repeat the apply until the old object is gone. Until then, the apply only updates the terminating object, and that
     // update is lost when the deletion completes.
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)
       return { ...result, created: true };
-    if (clock.monotonic() > deadline) {
+    if (clock.monotonic() > deletedAt + GONE_TIMEOUT_MS) {
       throw new KeelsonError("Timeout", `${name}: deleted in order to recreate it; waiting for its finalizers`);
     }
     await clock.sleep(GONE_POLL_MS, signal);
@@ -102,10 +107,12 @@ function withoutClaimsOf(live: KubeObject, tree: KubeObject): KubeObject {
   return { ...tree, spec: { ...spec, ...Object.fromEntries(addresses), ports } };
 }
 
-/** Ignores an `Immutable` error: while the old object is terminating, the apply is still validated against it. */
-function ignoreImmutable(error: unknown): undefined {
-  if (error instanceof KeelsonError && error.code === "Immutable") return undefined;
-  throw error;
+/**
+ * Whether the deleted object can explain why its successor is refused. While it is terminating, the apply is still validated
+ * against it. Admission plugins read caches, which have it a moment longer: a default PriorityClass then counts as a second one.
+ */
+function isCausedByOld(error: unknown, sinceDeletionMs: number): boolean {
+  return isKeelsonError(error, "Immutable") || (isKeelsonError(error, "Forbidden") && sinceDeletionMs < CACHE_LAG_MS);
 }
 
 /**

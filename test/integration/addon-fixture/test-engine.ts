@@ -28,6 +28,8 @@ export interface TestEngineOptions {
   readonly maxRetryMs?: number;
   readonly user?: string;
   readonly kubeconfig?: string;
+  /** Wraps the engine's client, so that a test can delay or refuse requests. */
+  readonly through?: (client: KubeClient) => KubeClient;
 }
 
 /**
@@ -117,7 +119,7 @@ export class TestEngine {
 /** Starts an engine that stops when the test ends. */
 export async function startEngine(plane: Plane, options: TestEngineOptions): Promise<TestEngine> {
   const client = await clientOf(plane, options.user ?? "keelson", options.kubeconfig);
-  const made = new TestEngine(client, options);
+  const made = new TestEngine(options.through?.(client) ?? client, options);
   onTestFinished(() => made.stop());
   made.run();
   return made;
