@@ -56,7 +56,7 @@ export { meteredListener } from "./metered-listener.ts";
 export type { EngineMetrics } from "./metric-values.ts";
 export type { ObjectStatus } from "./object-status.ts";
 export type { ObjectRow } from "./objects.ts";
-export type { Plan } from "./plan.ts";
+export { compareSteps, type Plan } from "./plan.ts";
 export type { PausedUntil, PruneLimit, Rule } from "./prune/facts.ts";
 export { type Finding, type Found, reasonIdOf } from "./prune/finding.ts";
 export { findNeeds } from "./prune/needs.ts";

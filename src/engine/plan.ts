@@ -73,7 +73,8 @@ export function phaseOfDecision(decision: Decision | undefined): number {
   return decision?.kind === "candidate" ? deletePhaseOf(decision.live.ref) : 0;
 }
 
-function compareSteps(a: Step, b: Step): number {
+/** The order of {@link Plan.steps}. */
+export function compareSteps(a: Step, b: Step): number {
   return phaseOfStep(a) - phaseOfStep(b) || modeRank(a) - modeRank(b) || compareRefs(refOfStep(a), refOfStep(b));
 }
 

@@ -23,6 +23,7 @@ export interface Directory {
   replace(...objects: readonly KubeObject[]): void;
   plan(options?: Partial<PassOptions>): Promise<PlanReport>;
   apply(options?: Partial<PassOptions>, elector?: LeaderElector): Promise<ApplyReport>;
+  applyThrough(through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
   /** Applies a plan. `through` wraps the API client, so that a test can change an object just before Keelson writes it. */
   applyPlan(plan: PlanReport, through: (client: KubeClient) => KubeClient): Promise<ApplyReport>;
 }
@@ -70,6 +71,7 @@ export function directoryOn(plane: () => Plane, set: string, ...objects: readonl
     replace,
     plan: (options) => run(planPass, options),
     apply: (options, elector) => run(applyPass, options, elector),
+    applyThrough: (through) => run(applyPass, {}, alwaysLeader("test"), through),
     applyPlan: (report, through) => {
       const plan = parseBoundPlan(JSON.stringify(report), "plan.json");
       const bound = { plan, planFrom: "plan.json" };
@@ -81,19 +83,4 @@ export function directoryOn(plane: () => Plane, set: string, ...objects: readonl
       );
     },
   };
-}
-
-/** A client that calls `act` before each apply. */
-export function beforeApply(client: KubeClient, act: (name: string) => Promise<void>): KubeClient {
-  const apply: KubeClient["apply"] = async (resource, target, ...rest) => {
-    await act(target.name);
-    return client.apply(resource, target, ...rest);
-  };
-  return new Proxy(client, {
-    get(target, name) {
-      if (name === "apply") return apply;
-      const value: unknown = Reflect.get(target, name);
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
 }

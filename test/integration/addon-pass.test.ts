@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import type { KubeObject } from "../../src/object/index.ts";
 import type { PlanReport } from "../../src/operations/index.ts";
+import { eventually } from "../control-plane/index.ts";
 import {
   Admin,
   clusterObject,
@@ -20,7 +21,8 @@ import {
   service,
   skipWhereEmbedded,
 } from "./addon-fixture/index.ts";
-import { beforeApply, directoryOn } from "./addon-pass-directory.case.ts";
+import { beforeRequest } from "./addon-fixture/intercepted-client.ts";
+import { directoryOn } from "./addon-pass-directory.case.ts";
 import { otherInstanceCases } from "./addon-pass-instances.case.ts";
 
 const WRITES = ["create", "update", "patch", "delete"];
@@ -145,7 +147,16 @@ describeWithApiServer(
       const before = (await requests()).length;
       const planned = await directory.plan();
       expect(await writesSince(before)).toEqual([]);
-      const applied = await directory.apply();
+      // The two deletions run at the same time. Let the first one end last.
+      const applied = await directory.applyThrough((client) =>
+        beforeRequest(client, "delete", async (name) => {
+          if (name === "same-b")
+            await eventually(
+              "the Service is gone",
+              async () => (await admin.get(pathOf(service("same")))) === undefined,
+            );
+        }),
+      );
 
       const bare = ({ action, object: of, reason }: PlanReport["steps"][number]) =>
         `${action} ${of.kind}/${of.name}: ${reason.replace(/ at \d{4}-[^,]*Z/, "")}`;
@@ -177,7 +188,7 @@ describeWithApiServer(
       const plan = await directory.plan();
 
       const report = await directory.applyPlan(plan, (client) =>
-        beforeApply(client, async (name) => {
+        beforeRequest(client, "apply", async (name) => {
           if (name === "race-a") await admin.patch(pathOf(a), { metadata: { labels: { theirs: "1" } } });
         }),
       );

@@ -16,7 +16,7 @@ import {
   unreportedIn,
   withHeldChanges,
 } from "../../controllers/addon/index.ts";
-import { type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
+import { compareSteps, type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { DESCRIPTOR_FILE } from "../../source/index.ts";
@@ -51,11 +51,13 @@ export function reportApply(
     if (reason !== undefined)
       log.warn("The upgrade of {addon} is not healthy yet, and is not rolled back: {why}", { addon, why: suspended });
   // Add the steps that ran but are not in the initial plan. That plan lacks the steps of packages and objects that were
-  // still waiting, for example for a hook or a dependency.
+  // still waiting, for example for a hook or a dependency. Steps run in parallel, so their order is the plan's.
   const first = new Map(
     [...changes.map(({ step }) => step).toReversed(), ...planned.steps].map((step) => [step.key, step]),
   );
-  const steps = [...new Set([...planned.steps, ...changes.flatMap(({ key }) => first.get(key) ?? [])])];
+  const steps = [...new Set([...planned.steps, ...changes.flatMap(({ key }) => first.get(key) ?? [])])].sort(
+    compareSteps,
+  );
   const inSync = [...engine.objects]
     .filter(({ key, decision }) => decision.kind === "converged" && !first.has(key))
     .map(({ key }) => key);
