@@ -30,7 +30,11 @@ const MIN_GUESSED = 8;
 /** The passwords of the version that ran last. Undefined if the package has no data, or an earlier release rendered it. */
 export function currentPasswords(addon: Addon): Passwords | undefined {
   const passwords = lastPasswords(addon);
-  return Object.values(passwords ?? {}).some(({ isGuessed }) => isGuessed) ? undefined : passwords;
+  return areGuessed(passwords) ? undefined : passwords;
+}
+
+function areGuessed(passwords: Passwords = {}): boolean {
+  return Object.values(passwords).some(({ isGuessed }) => isGuessed);
 }
 
 function lastPasswords(addon: Addon): Passwords | undefined {
@@ -56,8 +60,10 @@ export function withPasswords(
   version: Version,
   { bodies, addon, to }: { readonly bodies: Bodies; readonly addon: Addon; readonly to: Passwords },
 ): Version {
-  const own = passwordsOf(addon, version);
-  if (own === to) return version;
+  const recorded = passwordsOf(addon, version);
+  if (recorded === to) return version;
+  // A guess covers whole fields, so it does not correspond to the parts of a record.
+  const own = areGuessed(recorded) ? undefined : recorded;
   const cached = RESULTS.get(version.manifests);
   if (cached?.to === to && [...cached.result.manifests.members.values()].every((each) => bodies.has(bodyKeyOf(each))))
     return { ...version, ...cached.result };
@@ -69,7 +75,8 @@ export function withPasswords(
     const running = generated.map(([key, member]) => [key, active.members.get(key) ?? member] as const);
     return { ...version, manifests: replacing(version.manifests, running), passwords: to };
   }
-  const from = own ?? passwordsAt(secretTexts(bodies, renderOf(addon, version.render)?.manifests), to);
+  const origin = recorded === undefined ? renderOf(addon, version.render)?.manifests : version.manifests;
+  const from = own ?? passwordsAt(secretTexts(bodies, origin), to);
   const { objects, passwords } = exchanged(stored, { from, to, namespace: "" });
   const changed = own === undefined ? withRunningFields(objects, to, secretTexts(bodies, active)) : objects;
   bodies.add(changed);
