@@ -58,14 +58,16 @@ describe("documentation", () => {
     };
     follow("README.md");
 
-    expect(pages.filter((page) => /^docs\/(guides|reference)\//.test(page) && !linked.has(page))).toEqual([]);
+    expect(pages.filter((page) => /^docs\/(guides|reference|contributing)\//.test(page) && !linked.has(page))).toEqual(
+      [],
+    );
   });
 
   it("lists exactly Keelson's annotations and labels", () => {
     const written = sources.flatMap((path) =>
       [...read(path).matchAll(/"(keelson\.dev\/[a-z-]+)"/g)].map(([, name]) => name),
     );
-    const page = read("docs/reference/annotations.md");
+    const page = read("docs/reference/annotations.md") + read("docs/contributing/internal-annotations.md");
     const converted = /^The \[conversion\].*?\n\n/ms.exec(page)![0].matchAll(/`(keelson\.dev\/[a-z-]+)`/g);
     const listed = [...page.matchAll(/^\| `(keelson\.dev\/[a-z-]+)`/gm), ...converted].map(([, name]) => name);
 
