@@ -133,11 +133,14 @@ describe.skipIf(LACKS_PROGRAMS)("an Application that cannot keep its meaning", {
     await site.application("moved", { path: "web", helm: { namespace: "other" } });
     await site.application("patched", { path: "app", kustomize: { patches: [{ target: { kind: "Secret" }, patch }] } });
     await site.application("updated", { path: "app" }, { metadata: updated });
+    await site.application("watched", { path: "app" });
+    const updater = argoObject("ImageUpdater", "all", { spec: { applicationRefs: [{ namePattern: "wat*" }] } });
+    await site.put({ ...updater, apiVersion: "argocd-image-updater.argoproj.io/v1alpha1" });
 
     const { units = [] } = await site.imported();
 
     expect(units.map(({ outcome, message }) => `${outcome} ${message}`)).toEqual(
-      ["helm.namespace", "may be secret", "Image Updater"].map((text) =>
+      ["helm.namespace", "may be secret", "Image Updater", "the ImageUpdater all"].map((text) =>
         expect.stringMatching(`^not-imported .*${text}`),
       ),
     );

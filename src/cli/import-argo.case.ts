@@ -79,6 +79,7 @@ export async function argoSite(files: Files, { isOutside = false }: { isOutside?
   };
   await send({ apiVersion: "v1", kind: "Namespace", metadata: { name: "argocd" } }, "user");
   for (const kind of ["Application", "ApplicationSet", "AppProject", "Rollout"]) await send(crdOf(kind), "user");
+  await send(crdOf("ImageUpdater", "argocd-image-updater.argoproj.io"), "user");
   const placed = async (object: KubeObject): Promise<KubeObject> => {
     const resource = await client.discovery.find(groupVersionKindOf(object), signal);
     return resource?.namespaced ? { ...object, metadata: { namespace: "default", ...object.metadata } } : object;
@@ -153,14 +154,14 @@ function tracked(object: KubeObject, instance: string): KubeObject {
   return { ...object, metadata: { ...object.metadata, annotations: { ...object.metadata.annotations, ...id } } };
 }
 
-function crdOf(kind: string): KubeObject {
+function crdOf(kind: string, group = "argoproj.io"): KubeObject {
   const plural = `${kind.toLowerCase()}s`;
   const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
   const versions = [{ name: "v1alpha1", served: true, storage: true, schema }];
   return {
     apiVersion: "apiextensions.k8s.io/v1",
     kind: "CustomResourceDefinition",
-    metadata: { name: `${plural}.argoproj.io` },
-    spec: { group: "argoproj.io", scope: "Namespaced", names: { kind, plural }, versions },
+    metadata: { name: `${plural}.${group}` },
+    spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
   };
 }

@@ -92,6 +92,25 @@ describe.skipIf(LACKS_FLUX)("what has moved from Flux", { timeout: 60_000 }, () 
     });
   });
 
+  it("skips a values schema that its release runs without", async () => {
+    const site = await withRelease("one");
+    site.write({ "web/values.schema.json": JSON.stringify({ properties: { v: { required: true } } }) });
+    await site.exec(
+      "helm",
+      "upgrade",
+      "web",
+      "./web",
+      "-n",
+      FLUX,
+      "--skip-schema-validation",
+      "--disable-openapi-validation",
+    );
+    await site.put(helmRelease({ values: { v: "one" } }));
+
+    expect((await resultOf(site, "web"))?.warnings?.join()).toContain("schemaValidation: Skip");
+    expect(site.read("web/keelson.yaml")).toContain("schemaValidation: Skip");
+  });
+
   it("has no value in clear text that the clone lacks", async () => {
     const site = await withRelease("canary", { "apps/web.yaml": helmRelease({}) });
     await site.reconcile([kustomization("apps", { targetNamespace: undefined })]);
@@ -105,16 +124,30 @@ describe.skipIf(LACKS_FLUX)("what has moved from Flux", { timeout: 60_000 }, () 
 describe.skipIf(LACKS_FLUX)("what cannot keep its meaning stays with Flux", { timeout: 60_000 }, () => {
   it.each([
     ["the ResourceSet apps", {}, { labels: { "resourceset.fluxcd.controlplane.io/name": "apps" } }],
+    [
+      "the Application flux-system/site",
+      {},
+      { annotations: { "argocd.argoproj.io/tracking-id": `site:helm.toolkit.fluxcd.io/HelmRelease:${FLUX}/web` } },
+    ],
     ["--grant-permissions", { serviceAccountName: "tenant" }, {}],
     ["ignores all drift", { driftDetection: { mode: "enabled", ignore: [{ paths: [""] }] } }, {}],
   ])("a release, for the reason %s", async (reason, spec, metadata) => {
     const site = await withRelease("one");
     await site.put(helmRelease({ values: { v: "one" }, ...spec }, metadata));
+    await site.put(objectOf("Application", "site", { status: { controllerNamespace: FLUX } }));
 
     expect(await resultOf(site, "web")).toMatchObject({
       outcome: "not-imported",
       message: expect.stringContaining(reason),
     });
+  });
+
+  it("a release with an object that is exempt from drift detection", async () => {
+    const annotations = { "helm.toolkit.fluxcd.io/driftDetection": "disabled" };
+    const site = await withRelease("one", { "web/templates/b.yaml": map("exempt", {}, { annotations }) });
+    await site.put(helmRelease({ values: { v: "one" }, driftDetection: { mode: "enabled" } }));
+
+    expect((await resultOf(site, "web"))?.message).toMatch(/ConfigMap exempt has .*driftDetection: disabled/);
   });
 
   it("a Kustomization with a base in a submodule", async () => {

@@ -23,6 +23,7 @@ const API_VERSIONS: Readonly<Record<string, string>> = {
   OCIRepository: "source.toolkit.fluxcd.io/v1",
   FluxInstance: "fluxcd.controlplane.io/v1",
   ResourceSet: "fluxcd.controlplane.io/v1",
+  Application: "argoproj.io/v1alpha1",
   HelmChart: "helm.cattle.io/v1",
 };
 const PATHS = ["flux", "sops", "age"].map((name) =>
