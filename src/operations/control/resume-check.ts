@@ -45,12 +45,19 @@ export async function checkResume(
 async function whyUnchecked(settings: Settings, io: OperationIo, { path }: StatusReport): Promise<string | undefined> {
   const { controller, unlink } = linkedController(io.signal);
   const within = { ...io, signal: controller.signal };
-  const checked = sync(settings, CHECK_WITHIN_MS, within).then(() => undefined);
   // A daemon that has stopped will not respond. The next one reads a directory before it decides anything.
-  const stopped = status(settings, within).then(({ daemon }) => {
-    if (daemon.state !== "stopped") return checked;
+  const ifStopped = async (otherwise: () => Promise<string | undefined>): Promise<string | undefined> => {
+    const { daemon } = await status(settings, within);
+    if (daemon.state !== "stopped") return otherwise();
     return isRemotePath(path) ? daemon.message : undefined;
+  };
+  const synced = sync(settings, CHECK_WITHIN_MS, within).then(() => undefined);
+  // A daemon that has only just stopped still seems to run, so ask again if it does not answer.
+  const checked = synced.catch((error: unknown) => {
+    if (!isKeelsonError(error, "Timeout")) throw error;
+    return ifStopped(() => synced);
   });
+  const stopped = ifStopped(() => checked);
   try {
     return await Promise.race([checked, stopped]);
   } catch (error) {
