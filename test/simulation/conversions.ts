@@ -80,6 +80,9 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
   let [version, uids] = [1, ""];
   // A package that becomes a plain folder needs another name: see docs/reference/laws.md.
   const name = (): string => (isPackage({ kind: first }) && !isPackage(addon) ? `${id}-plain` : id);
+  // A pin stays with its name, and the new name waits for `keelson resume`: see docs/reference/versions.md.
+  const fullName = (): string => (isPackage(addon) ? id : `${addon.kind} ${name()}`);
+  let pinned: string | undefined;
   const publish = async (): Promise<void> => {
     const flaw = version === BROKEN ? "image" : undefined;
     const files = addon.filesOf({ version, extra: version === 2, flaw }, { folder: name() });
@@ -107,13 +110,18 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     const expected = `v${runs}, extra ${runs === 2}, ${uids}`;
     simulation.require(found === expected, "Layout/conversion", `${id} has ${found} instead of ${expected}`);
     if (!revisions.has(runs)) revisions.set(runs, String((await simulation.disturbed.status())?.revision));
-    if (!isBlocked) await addon.order("wait", "--timeout=20s", name());
+    const awaitsResume = pinned !== undefined && pinned !== fullName();
+    if (!isBlocked && !awaitsResume) await addon.order("wait", "--timeout=20s", name());
   };
   for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
     if (n === 5 && at === 1) addon.kind = later.shift()!;
     version = phase.publishes ?? version;
     if (phase.command !== undefined) await addon.order(...argsOf(phase.command, phase));
     if (phase.unseen !== undefined) await addon.orderUnseen(phase.unseen.map((each) => argsOf(each, phase)));
+    for (const command of phase.unseen ?? [phase.command]) {
+      if (command === "resume") pinned = undefined;
+      if (command?.startsWith("rollback")) pinned = fullName();
+    }
     await simulation.machine.sleep(phase.waitsMs ?? 0);
     await publish();
     await requireRunning(phase);

@@ -154,11 +154,13 @@ const electAfterUpgrade: StepKind["play"] = async (simulation, _, { how = "", n 
   if (!isIdle(simulation) || world.isNodeDown || (await world.hasPendingPrunes())) return;
   const [addon, node] = [new ExtraAddon(simulation, "Truth/wait", how), followers(world)[0]!];
   await addon.publish(addon.filesOf({ version: 1 }));
+  // An add-on that is not ready, such as a neighbour without an image, rightly fails a wait for the whole set.
+  const isForAll = n % 2 === 1 && (await world.keelson(["wait", "--timeout=4s"])).code === 0;
   const files = addon.filesOf({ version: 2 });
   world.copy(node, { ...node.files, ...files });
   await machine.sleep(300 * n);
   await world.elect(node);
-  const { code } = await world.keelson(["wait", ...(n % 2 === 0 ? [addon.id] : []), "--timeout=30s"]);
+  const { code } = await world.keelson(["wait", ...(isForAll ? [] : [addon.id]), "--timeout=30s"]);
   const { image } = (await addon.get("Deployment"))?.spec.template.spec.containers[0] ?? {};
   simulation.require(
     code === 0 && image.endsWith(":2"),

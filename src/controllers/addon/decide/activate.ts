@@ -148,7 +148,9 @@ function progressOf(situation: Situation, addon: Addon, { name, version, cause }
     adopted: render?.id === addon.adopted ? undefined : addon.adopted,
     isBehindFiles: undefined,
     refreshed: isRefreshed ? render.refresh : addon.refreshed,
-    renders: addon.renders.map((each) => (each === render ? withDeleteHooksDue(each) : each)),
+    renders: addon.renders.map((each) =>
+      each === render ? withDeleteHooksDue(each) : withJobsDue(addon, each, render),
+    ),
   };
 }
 
@@ -160,4 +162,13 @@ function supersedesNext(addon: Addon, render: Render | undefined): boolean {
 /** A package that runs again has to run its delete hooks again. */
 function withDeleteHooksDue(render: Render): Render {
   return { ...render, hooksDone: { ...render.hooksDone, "pre-delete": 0, "post-delete": 0 } };
+}
+
+/** The Jobs that a take-over has found missing count as succeeded only until another release runs. A rollback runs them again. */
+function withJobsDue({ history }: Addon, render: Render, activated: Render | undefined): Render {
+  const { details } = render;
+  if (details?.succeededJobs === undefined || activated === undefined) return render;
+  const isReplaced =
+    details.id !== activated.details?.id && history.some(({ version }) => version.render === render.id);
+  return isReplaced ? { ...render, details: { ...details, succeededJobs: undefined } } : render;
 }
