@@ -8,7 +8,7 @@ const layer3 = [...layer2, "engine", "history", "leader-election", "runtime"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
   (part) => `controllers/sriov/${part}`,
 );
-const layer4 = [...layer3, "controllers/addon", ...sriov];
+const layer4 = [...layer3, "addons", ...sriov];
 const layer5 = [...layer4, "config", "setup", "apiserver"];
 const layer6 = [...layer5, "operations", "import", "http", "dashboard"];
 
@@ -33,7 +33,7 @@ const LAYERS = {
   "leader-election": layer2,
   // The controller runtime.
   runtime: [...layer2, "leader-election"],
-  "controllers/addon": layer3,
+  addons: layer3,
   "controllers/sriov/api": layer3,
   "controllers/sriov/original": [...layer3, "controllers/sriov/api"],
   "controllers/sriov/config": [...layer3, "controllers/sriov/api"],
@@ -129,7 +129,7 @@ const engineRules = ENGINE.map((files, at) => ({
   to: { path: `^src/engine/(${files.join("|")})[.]ts$` },
 }));
 
-/** Each folder of controllers/addon imports only those before it. The last one ties them together. */
+/** Each folder of addons imports only those before it. The last one ties them together. */
 const ADDON = [
   "decide",
   "config-maps",
@@ -140,7 +140,8 @@ const ADDON = [
   "desired",
   "cycle",
   "health",
-  "packages",
+  // A package's steps call those of its hooks and of its take-over, which share its ports.
+  "(packages|hooks|take-over)",
   "prune",
   "revisions",
   "status",
@@ -151,11 +152,11 @@ const ADDON = [
 const addonRules = [...ADDON, `(?!(${ADDON.join("|")})/)[^/]+`].map((folder, at) => ({
   name: `addon-order-${ADDON[at] ?? "unknown-folder"}`,
   severity: "error",
-  comment: `The folders of src/controllers/addon import only those before them: ${ADDON.join(", ")}`,
-  from: { path: `^src/controllers/addon/${folder}/`, pathNot: TESTS },
+  comment: `The folders of src/addons import only those before them: ${ADDON.join(", ")}`,
+  from: { path: `^src/addons/${folder}/`, pathNot: TESTS },
   to: {
-    path: "^src/controllers/addon/",
-    ...(at < ADDON.length && { pathNot: `^src/controllers/addon/(${ADDON.slice(0, at + 1).join("|")})/` }),
+    path: "^src/addons/",
+    ...(at < ADDON.length && { pathNot: `^src/addons/(${ADDON.slice(0, at + 1).join("|")})/` }),
   },
 }));
 
@@ -169,8 +170,7 @@ module.exports = {
     {
       name: "cli-without-dashboard",
       severity: "error",
-      comment:
-        "What both show is in src/appearance or controllers/addon/explain. operations.ts only loads `keelson dashboard`.",
+      comment: "What both show is in src/appearance or addons/explain. operations.ts only loads `keelson dashboard`.",
       from: { path: "^src/cli/", pathNot: ["^src/cli/operations[.]ts$", TESTS] },
       to: { path: "^src/dashboard/" },
     },

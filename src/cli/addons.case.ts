@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS } from "../addons/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { descriptorOf, directoryWith, type Files, labelled, unlabelled, writeFiles } from "../operations/files.case.ts";

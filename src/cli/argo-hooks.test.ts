@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS } from "../addons/index.ts";
 import { type Files, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, inFolder, LACKS_PROGRAMS, PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";

@@ -1,4 +1,4 @@
-import type { StatusReport } from "../controllers/addon/index.ts";
+import type { StatusReport } from "../addons/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 
 type Artifact = NonNullable<StatusReport["artifact"]>;

@@ -1,4 +1,4 @@
-import type { StatusReport } from "../controllers/addon/index.ts";
+import type { StatusReport } from "../addons/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import { escapeControls } from "../log/index.ts";
 import type { BackedInvocation } from "./command.ts";

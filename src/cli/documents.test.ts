@@ -76,7 +76,7 @@ describe("documentation", () => {
 
   it("lists every reason of an Event, and no other", () => {
     const reasons = new Set<string>();
-    for (const path of sources.filter((name) => name.startsWith("src/controllers/"))) {
+    for (const path of sources.filter((name) => /^src\/(addons|sriov\/controllers)\//.test(name))) {
       const calls =
         /event\(\s*(?:"(?:Normal|Warning)"|[^"]+\? "Normal" : "Warning"), (?:.+\? )?"([A-Z]\w+)"(?: : "(\w+)")?/g;
       for (const [, first = "", second] of read(path).matchAll(calls)) {
@@ -94,7 +94,7 @@ describe("documentation", () => {
     expect(reasons.size).toBeGreaterThan(5);
     expect([...reasons].filter((reason) => !listed.includes(reason))).toEqual([]);
     const text = sources
-      .filter((name) => name.startsWith("src/controllers/"))
+      .filter((name) => /^src\/(addons|sriov\/controllers)\//.test(name))
       .map(read)
       .join("\n");
     expect(listed.filter((name) => !text.includes(`"${name}"`))).toEqual([]);

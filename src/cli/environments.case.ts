@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS } from "../addons/index.ts";
 import { silentLogger } from "../log/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { archiveOf, chartOf, configMap, type Files, folderOf, PROGRAMS, writeFiles } from "../render/packages.case.ts";

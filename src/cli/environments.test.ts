@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS, namesOf } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS, namesOf } from "../addons/index.ts";
 import { chartOf, folderOf, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { checkout, cluster } from "./environments.case.ts";
 

@@ -1,7 +1,7 @@
 import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS } from "../addons/index.ts";
 import { labelled, unlabelled, writeFiles } from "../operations/files.case.ts";
 import { configMaps } from "../operations/index.ts";
 import { cluster } from "./addons.case.ts";

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/index.ts";
+import { CONFIG_MAPS } from "../addons/index.ts";
 import { directoryWith, type Files, labelled, writeFiles } from "../operations/files.case.ts";
 import { chartOf, configMap, descriptor, inFolder, LACKS_PROGRAMS } from "../render/packages.case.ts";
 import { cluster } from "./addons.case.ts";

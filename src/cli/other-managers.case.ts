@@ -1,6 +1,6 @@
 // Stands in for Flux and Argo CD: their CRDs, and objects as their controllers leave them. No controller runs.
 
-import { MANAGER_KINDS } from "../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../addons/index.ts";
 import type { KubeClient } from "../kube/index.ts";
 import type { JsonObject, KubeObject } from "../object/index.ts";
 

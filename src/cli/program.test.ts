@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { StatusView } from "../controllers/addon/index.ts";
+import type { StatusView } from "../addons/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { ApplyReport, LintReport, PlanReport } from "../operations/index.ts";
 import { runCli, spying } from "./test-host.case.ts";

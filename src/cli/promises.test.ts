@@ -2,8 +2,8 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { CONFIG_MAPS } from "../controllers/addon/config-maps/own-config-map.ts";
-import { decodeState, encodeState, type SavedState } from "../controllers/addon/config-maps/saved-state.ts";
+import { CONFIG_MAPS } from "../addons/config-maps/own-config-map.ts";
+import { decodeState, encodeState, type SavedState } from "../addons/config-maps/saved-state.ts";
 import { labelled } from "../operations/files.case.ts";
 import { cluster } from "./environments.case.ts";
 

@@ -1,6 +1,6 @@
+import { AddonController, type LeaderReport } from "../addons/index.ts";
 import { systemClock } from "../async/index.ts";
 import type { ControllerName, Settings } from "../config/index.ts";
-import { AddonController, type LeaderReport } from "../controllers/addon/index.ts";
 import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { assertNever, KeelsonError } from "../errors/index.ts";
 import {

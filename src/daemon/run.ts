@@ -1,6 +1,6 @@
+import { SYSTEM_NAMESPACE } from "../addons/index.ts";
 import { systemClock, Watchdog } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
 import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";

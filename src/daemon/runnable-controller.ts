@@ -1,5 +1,5 @@
+import type { AddonObserver, AddonView } from "../addons/index.ts";
 import type { Watchdog } from "../async/index.ts";
-import type { AddonObserver, AddonView } from "../controllers/addon/index.ts";
 import type { Journal } from "../history/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
 import type { ControllerMetrics, Metrics } from "../metrics/index.ts";

@@ -1,7 +1,7 @@
 // A release, Kustomization or Application while it is imported.
 
 import { join } from "node:path";
-import type { OtherManager } from "../controllers/addon/index.ts";
+import type { OtherManager } from "../addons/index.ts";
 import { withoutCredentials } from "../log/index.ts";
 import { formatPath, hasNodeNetwork, type KubeObject, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../object/index.ts";
 import type { AddedFile } from "../operations/index.ts";

@@ -1,5 +1,4 @@
 import { join } from "node:path";
-import type { Settings } from "../config/index.ts";
 import {
   describeManager,
   findReleases,
@@ -7,7 +6,8 @@ import {
   type OtherManager,
   releaseOfHelmRelease,
   stepsToStop,
-} from "../controllers/addon/index.ts";
+} from "../addons/index.ts";
+import type { Settings } from "../config/index.ts";
 import { isKeelsonError, messageOf } from "../errors/index.ts";
 import { shellQuote } from "../log/index.ts";
 import { AFTER_ANNOTATION, INSTALL_AFTER_ANNOTATION, listSome } from "../object/index.ts";

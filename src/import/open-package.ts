@@ -3,8 +3,8 @@
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { SYSTEM_NAMESPACE } from "../addons/index.ts";
 import type { Settings } from "../config/index.ts";
-import { SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { AddedFile } from "../operations/index.ts";
 import { install } from "../operations/index.ts";

@@ -1,6 +1,6 @@
 // The packaging of Kustomizations and Applications, whose packages are compared with the cluster object by object.
 
-import { previewObjects, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
+import { previewObjects, SYSTEM_NAMESPACE } from "../addons/index.ts";
 import { type KubeObject, type ObjectRef, parseJson } from "../object/index.ts";
 import { DESCRIPTOR_FILE, type ValidPackage } from "../source/index.ts";
 import { inNamespace } from "./entry.ts";

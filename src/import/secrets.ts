@@ -1,5 +1,5 @@
+import { describeAbsence, SYSTEM_NAMESPACE } from "../addons/index.ts";
 import type { Settings } from "../config/index.ts";
-import { describeAbsence, SYSTEM_NAMESPACE } from "../controllers/addon/index.ts";
 import { KeelsonError } from "../errors/index.ts";
 import type { JsonObject } from "../object/index.ts";
 import { COPY_ANNOTATION } from "../object/index.ts";

@@ -1,7 +1,7 @@
 // Finds the releases, Kustomizations and Applications that `keelson import` was asked for.
 
+import { MANAGER_KINDS, releaseOfHelmRelease } from "../addons/index.ts";
 import type { Settings } from "../config/index.ts";
-import { MANAGER_KINDS, releaseOfHelmRelease } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import { fieldOf } from "../object/index.ts";
 import { ChartOrigins } from "../operations/index.ts";

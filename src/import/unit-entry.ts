@@ -1,7 +1,7 @@
 // Prepares the packages of a unit.
 
 import { join } from "node:path";
-import { previewRender } from "../controllers/addon/index.ts";
+import { previewRender } from "../addons/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../errors/index.ts";
 import { contentDigest } from "../manifest/index.ts";
 import { type JsonObject, listSome, refKey } from "../object/index.ts";

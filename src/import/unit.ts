@@ -1,6 +1,6 @@
 // Helm's releases, Flux's Kustomizations and Argo CD's Applications in one form. `import` calls each a unit.
 
-import type { OtherManager, previewTakeOver } from "../controllers/addon/index.ts";
+import type { OtherManager, previewTakeOver } from "../addons/index.ts";
 import type { ManifestObject } from "../manifest/index.ts";
 import type { JsonObject, KubeObject, ObjectRef } from "../object/index.ts";
 import type { AddedFile, ChartTools } from "../operations/index.ts";

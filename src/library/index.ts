@@ -10,12 +10,12 @@
  * The library does not include the daemon's status, revisions or settings. For those, run `keelson run`.
  */
 
+// Add-ons: converts labelled manifests to the engine's input.
+export { addonIdentity, desiredAddons, namesOf, type SetNames } from "../addons/index.ts";
 // The embedded API server.
 export { type ApiServer, type ApiServerOptions, type StoreSnapshot, startApiServer } from "../apiserver/index.ts";
 // Clocks.
 export { type Clock, ManualClock, systemClock } from "../async/index.ts";
-// Add-ons: converts labelled manifests to the engine's input.
-export { addonIdentity, desiredAddons, namesOf, type SetNames } from "../controllers/addon/index.ts";
 // The reconciliation engine.
 export {
   type Change,

@@ -6,7 +6,7 @@ import type {
   Place,
   ProblemReport,
   SummaryReport,
-} from "../controllers/addon/index.ts";
+} from "../addons/index.ts";
 import type { RevisionSummary } from "../history/index.ts";
 import type { IgnoredFile } from "../manifest/index.ts";
 import type { KubeObject, ObjectRef } from "../object/index.ts";

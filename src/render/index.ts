@@ -7,7 +7,7 @@
  * in a message, or in a command-line argument unless `spec.integers` names it and it is not secret;
  * its temporary folder is removed.
  *
- * `controllers/addon/packages`, not this module, decides when to render, stores the result and runs hooks.
+ * `addons/packages`, not this module, decides when to render, stores the result and runs hooks.
  */
 
 export { type ChartVersion, chartVersionOf, readChartArchive } from "../source/index.ts";

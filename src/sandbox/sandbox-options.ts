@@ -1,4 +1,4 @@
-import type { StatusReport } from "../controllers/addon/index.ts";
+import type { StatusReport } from "../addons/index.ts";
 
 /** Options of `keelson sandbox`. */
 export interface SandboxOptions {

@@ -1,6 +1,6 @@
+import { namesOf, readOwn, STATE_KEY, SYSTEM_NAMESPACE, sourceNameIn } from "../addons/index.ts";
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { namesOf, readOwn, STATE_KEY, SYSTEM_NAMESPACE, sourceNameIn } from "../controllers/addon/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
 import { type ClusterConfig, createClient, IN_CLUSTER, type KubeClient } from "../kube/index.ts";
 

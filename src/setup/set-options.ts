@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
+import type { SetOptions } from "../addons/index.ts";
 import type { Settings } from "../config/index.ts";
-import type { SetOptions } from "../controllers/addon/index.ts";
 import { isRemotePath } from "../source/index.ts";
 import { sourceName } from "./artifact.ts";
 import type { OperationIo } from "./io.ts";

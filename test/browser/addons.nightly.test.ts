@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/addons/index.ts";
 import type { Addon, Overview, Revisions } from "../../src/dashboard/index.ts";
 import { chartOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { healthyVersionOf } from "../control-plane/healthy-versions.ts";

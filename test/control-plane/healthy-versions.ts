@@ -1,7 +1,7 @@
-import { namesOf } from "../../src/controllers/addon/config-maps/index.ts";
-import type { Entry } from "../../src/controllers/addon/decide/index.ts";
-import { stateAfter } from "../../src/controllers/addon/store/changes.ts";
-import { HEAD_KEY } from "../../src/controllers/addon/store/index.ts";
+import { namesOf } from "../../src/addons/config-maps/index.ts";
+import type { Entry } from "../../src/addons/decide/index.ts";
+import { stateAfter } from "../../src/addons/store/changes.ts";
+import { HEAD_KEY } from "../../src/addons/store/index.ts";
 import { unpackLines } from "../../src/history/pack.ts";
 import { chunkName } from "../../src/history/revision-secrets.ts";
 

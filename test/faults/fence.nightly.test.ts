@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
-import { fence } from "../../src/controllers/addon/migration/fence.ts";
+import { namesOf } from "../../src/addons/config-maps/identity.ts";
+import { fence } from "../../src/addons/migration/fence.ts";
 import type { KubeClient } from "../../src/kube/index.ts";
 import { describeWithControlPlane, eventually, repositoryRoot } from "../control-plane/index.ts";
 import { clientOf } from "../integration/addon-fixture/index.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { writeConfirmation } from "../../src/controllers/addon/index.ts";
+import { writeConfirmation } from "../../src/addons/index.ts";
 import { eventually } from "../control-plane/index.ts";
 import {
   type Admin,

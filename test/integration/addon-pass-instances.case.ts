@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { namesOf } from "../../src/controllers/addon/index.ts";
+import { namesOf } from "../../src/addons/index.ts";
 import type { LeaderElector } from "../../src/leader-election/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { type AuditedRequest, eventually } from "../control-plane/index.ts";

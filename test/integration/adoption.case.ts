@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { addonIdentity, namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
+import { addonIdentity, namesOf } from "../../src/addons/config-maps/identity.ts";
 import { type DesiredInput, resolveDesired } from "../../src/engine/index.ts";
 import { inPackage, loadText } from "../../src/manifest/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";

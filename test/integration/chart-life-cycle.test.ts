@@ -1,9 +1,9 @@
 import { renameSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import type { Addon } from "../../src/addons/decide/index.ts";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
-import type { Addon } from "../../src/controllers/addon/decide/index.ts";
 import { chartOf, configMap, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { eventually } from "../control-plane/index.ts";
 import type { Live } from "./addon-fixture/admin.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
+import { confirmationOf, type HeldReport, heldReport } from "../../src/addons/index.ts";
+import { confirmedBy } from "../../src/addons/status/held.ts";
 import { ManualClock } from "../../src/async/index.ts";
 import { printHeld } from "../../src/cli/print/held.ts";
 import type { Paint } from "../../src/cli/print/report.ts";
-import { confirmationOf, type HeldReport, heldReport } from "../../src/controllers/addon/index.ts";
-import { confirmedBy } from "../../src/controllers/addon/status/held.ts";
 import type { EngineState, LiveRecord } from "../../src/engine/index.ts";
 import { FinishedJobs } from "../../src/engine/live/finished-jobs.ts";
 import { Objects } from "../../src/engine/objects.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
+import { addonIdentity, namesOf } from "../../src/addons/config-maps/identity.ts";
 import { systemClock } from "../../src/async/index.ts";
-import { addonIdentity, namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
 import { Engine, type EngineState, HeldChange } from "../../src/engine/index.ts";
 import { hasProtection } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { namesOf } from "../../src/addons/config-maps/identity.ts";
+import { readOwn, writeOwn } from "../../src/addons/config-maps/own-config-map.ts";
+import { FenceKeeper, fence } from "../../src/addons/migration/fence.ts";
+import { NodeEntries, type NodeEntriesPorts } from "../../src/addons/store/nodes.ts";
 import { type Clock, systemClock } from "../../src/async/index.ts";
-import { namesOf } from "../../src/controllers/addon/config-maps/identity.ts";
-import { readOwn, writeOwn } from "../../src/controllers/addon/config-maps/own-config-map.ts";
-import { FenceKeeper, fence } from "../../src/controllers/addon/migration/fence.ts";
-import { NodeEntries, type NodeEntriesPorts } from "../../src/controllers/addon/store/nodes.ts";
 import type { KubeClient } from "../../src/kube/index.ts";
 import type { ChangeLog } from "../../src/log/index.ts";
 import { Admin, clientOf, describeWithApiServer } from "./addon-fixture/index.ts";

@@ -1,9 +1,9 @@
 import { mkdirSync, renameSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
+import { decodeState } from "../../src/addons/index.ts";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
-import { decodeState } from "../../src/controllers/addon/index.ts";
 import {
   chartOf,
   descriptor,

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { writeConfirmation } from "../../src/controllers/addon/index.ts";
+import { writeConfirmation } from "../../src/addons/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import {

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { podsOf } from "../../src/controllers/addon/health/workload-pods.ts";
+import { podsOf } from "../../src/addons/health/workload-pods.ts";
 import { readinessIn } from "../../src/engine/index.ts";
 import { KeelsonError } from "../../src/errors/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";

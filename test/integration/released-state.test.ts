@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { Revisions, readSet } from "../../src/controllers/addon/index.ts";
+import { Revisions, readSet } from "../../src/addons/index.ts";
 import { requestRollback } from "../../src/operations/history/rollback.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
 import { Admin, clientOf, configMap, file, pathOf, reconciled, startDaemon } from "./addon-fixture/index.ts";

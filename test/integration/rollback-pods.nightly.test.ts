@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { decodeState } from "../../src/controllers/addon/index.ts";
+import { decodeState } from "../../src/addons/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import { folderOf } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";

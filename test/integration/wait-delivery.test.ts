@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { CONFIG_MAPS } from "../../src/addons/index.ts";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
-import { CONFIG_MAPS } from "../../src/controllers/addon/index.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import {
   descriptorOf,

@@ -1,5 +1,5 @@
 import { expect, it, onTestFinished } from "vitest";
-import { decodeState } from "../../src/controllers/addon/config-maps/saved-state.ts";
+import { decodeState } from "../../src/addons/config-maps/saved-state.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import {
   configuration,

@@ -1,6 +1,6 @@
 // An abstract cluster with three nodes. It asks the core which requests the leader may make, and performs one at a time.
 
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { confirmationOf, decided, isPaused, pruneOf, writeOf } from "./engine.ts";
 import { CHART, type Directory, declared, generated, hasTrait, isProtecting, kindOf, merge, read } from "./files.ts";
 import { rendersFor } from "./renderer.ts";

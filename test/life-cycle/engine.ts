@@ -1,8 +1,8 @@
 // Stands for the loop around the core: how it collects decisions, and which writes it lets the engine make.
-import * as core from "../../src/controllers/addon/decide/index.ts";
-import { confirmationOf, firstOpen } from "../../src/controllers/addon/decide/removal.ts";
-import { isObjectPaused } from "../../src/controllers/addon/decide/situation.ts";
-import { isInSync } from "../../src/controllers/addon/decide/wanted.ts";
+import * as core from "../../src/addons/decide/index.ts";
+import { confirmationOf, firstOpen } from "../../src/addons/decide/removal.ts";
+import { isObjectPaused } from "../../src/addons/decide/situation.ts";
+import { isInSync } from "../../src/addons/decide/wanted.ts";
 
 /** The state after some rounds of decisions, which go into one write. */
 export function decided(situation: core.Situation, rounds: number, scope?: core.Scope): core.State {

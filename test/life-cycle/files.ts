@@ -2,7 +2,7 @@
 //
 // A manifest is a short text: a value, then traits after commas, then a generated value after a "#". The key gives its kind.
 // Outside scenarios, the search for mentions is perfect.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 
 export type Objects = Record<string, string>;
 

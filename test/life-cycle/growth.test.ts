@@ -1,6 +1,6 @@
 // Counts the core's writes and its questions about the cluster, which must not grow faster than the set.
 import { describe, expect, it } from "vitest";
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { CALM, Cluster } from "./cluster.ts";
 import { writeOf } from "./engine.ts";
 import type { Directory } from "./files.ts";

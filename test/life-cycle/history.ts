@@ -1,5 +1,5 @@
 // Plays one random history: operations of users and nodes, with some of the leader's requests between them.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { NODES } from "./cluster.ts";
 import { EDIT_KINDS } from "./edits.ts";
 import { generated } from "./files.ts";

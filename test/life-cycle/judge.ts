@@ -1,6 +1,6 @@
 // What must be true of every request. The judge knows the true files, also those that the core cannot read, and keeps its
 // own record of what has happened.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import type { Cluster, Request } from "./cluster.ts";
 import { type Directory, declared, declaredBy, generated, hasTrait, inputOf, read } from "./files.ts";
 import { AS_IT_RUNS } from "./renderer.ts";

@@ -5,7 +5,7 @@ import { createRequire } from "node:module";
 import { buildSync } from "esbuild";
 import type { play } from "./history.ts";
 
-const CORE = "src/controllers/addon/decide";
+const CORE = "src/addons/decide";
 
 /** Has the seed of a history that fails for each mutant. `tools/life-cycle --rules` writes it. */
 export const RECORD = "test/life-cycle/mutants.json";

@@ -1,5 +1,5 @@
 // Checks of whole sequences: convergence, plans, and a rollback of the set.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { CALM, NODES } from "./cluster.ts";
 import { copyOf, withoutEmpty } from "./edits.ts";
 import { pruneOf } from "./engine.ts";

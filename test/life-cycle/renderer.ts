@@ -1,5 +1,5 @@
 // Stands for Helm, and for the comparisons with live objects that decide between an installation and a take-over.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import type { Cluster } from "./cluster.ts";
 import {
   type AddonFiles,

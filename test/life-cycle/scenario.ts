@@ -1,5 +1,5 @@
 // A scenario disturbs a converged set, and says what has to happen. Afterwards the files return, which must leave no trace.
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { converge } from "./outcomes.ts";
 import { CHANGE_SCENARIOS } from "./scenarios/changes.ts";
 import { DELETION_SCENARIOS } from "./scenarios/deletions.ts";

@@ -1,6 +1,6 @@
 // Runs the cluster under the judge, and has what users and nodes can do to it.
 
-import * as core from "../../src/controllers/addon/decide/index.ts";
+import * as core from "../../src/addons/decide/index.ts";
 import { Random } from "../random.ts";
 import { Cluster, Control, NODES, type Request, type Timers } from "./cluster.ts";
 import { copyOf, edited } from "./edits.ts";

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFailed } from "vitest";
-import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/addons/index.ts";
 import { LACKS_PROGRAMS, PROGRAMS } from "../../src/render/packages.case.ts";
 import { healthyVersionOf } from "../control-plane/healthy-versions.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";

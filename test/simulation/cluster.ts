@@ -1,4 +1,4 @@
-import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/addons/index.ts";
 import { type ApiResource, defineResource, type KubeClient } from "../../src/kube/index.ts";
 import type { Live } from "../integration/addon-fixture/admin.ts";
 import { Effects } from "./effects.ts";

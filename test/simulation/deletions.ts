@@ -1,6 +1,6 @@
 // Checks that a removed object is deleted or kept, as the status or a plan announced. See the invariants "Prediction" and
 // "Truth" in docs/reference/laws.md.
-import type { HeldReport, StatusReport } from "../../src/controllers/addon/index.ts";
+import type { HeldReport, StatusReport } from "../../src/addons/index.ts";
 import type { Simulation } from "./simulation.ts";
 import { type Addon, MOVABLES, type Source } from "./source.ts";
 import type { World } from "./world.ts";

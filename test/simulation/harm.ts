@@ -1,5 +1,5 @@
 // Compares the two runs. The disturbed one may take other steps than the calm one, if they do no harm and have the same result.
-import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/addons/index.ts";
 import { isKeptByPin } from "./deletions.ts";
 import { describeEffect, type Effect } from "./effects.ts";
 import type { Simulation } from "./simulation.ts";

@@ -1,6 +1,6 @@
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { StatusReport } from "../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../src/addons/index.ts";
 import { Cluster, pathOf, SYSTEM } from "./cluster.ts";
 import { type Delivery, deliveryOf, tinyAddon } from "./files.ts";
 import type { Machine, Program } from "./machine/machine.ts";

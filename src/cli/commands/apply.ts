@@ -1,4 +1,4 @@
-import type { AddonStatus } from "../../controllers/addon/index.ts";
+import type { AddonStatus } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type BackedInvocation, type Command, DIRECTORY_OPERAND, FILENAME_OPTIONS, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { CONFIG_MAPS, namesOf } from "../../controllers/addon/index.ts";
+import { CONFIG_MAPS, namesOf } from "../../addons/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import { chartOf, configMap, descriptor, LACKS_PROGRAMS } from "../../render/packages.case.ts";
 import { type Cluster, cluster } from "../environments.case.ts";

@@ -1,4 +1,4 @@
-import type { HeldReport } from "../../controllers/addon/index.ts";
+import type { HeldReport } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import type { StatusReport } from "../../controllers/addon/index.ts";
+import type { StatusReport } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Operations } from "../host.ts";
 import { runCli } from "../test-host.case.ts";

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
-import type { StatusReport } from "../../controllers/addon/index.ts";
+import type { StatusReport } from "../../addons/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { isRemote } from "../artifact.ts";
 import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";

@@ -1,5 +1,5 @@
+import type { StatusReport } from "../../addons/index.ts";
 import { systemClock, withTimeout } from "../../async/index.ts";
-import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";

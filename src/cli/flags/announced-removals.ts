@@ -24,7 +24,7 @@ export async function requireAnnounced(
   lists: readonly string[],
 ): Promise<void> {
   if (lists.length === 0) return;
-  const { matchingAddons } = await import("../../controllers/addon/index.ts");
+  const { matchingAddons } = await import("../../addons/index.ts");
   const names = lists.flatMap((list) => list.split(/[,\n]/)).map((name) => name.trim());
   const announced = names.flatMap((name) => (name === "" ? [] : matchingAddons(name, new Set(removedAddons))));
   const others = removedAddons.filter((addon) => !announced.includes(addon));

@@ -1,5 +1,5 @@
+import { byUrgency, type StatusReport } from "../../addons/index.ts";
 import { appearanceOfAddon, shortVersion } from "../../appearance/index.ts";
-import { byUrgency, type StatusReport } from "../../controllers/addon/index.ts";
 import { addonOfItem, latestNotes } from "../../operations/index.ts";
 import type { CliHost } from "../host.ts";
 import { formatAge } from "../terminal/format-age.ts";

@@ -1,4 +1,4 @@
-import { type ExplainedOutcome, explainRemovals } from "../../controllers/addon/index.ts";
+import { type ExplainedOutcome, explainRemovals } from "../../addons/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { Confirmation } from "../../operations/index.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { HeldReport } from "../../controllers/addon/index.ts";
+import type { HeldReport } from "../../addons/index.ts";
 import { printHeld } from "./held.ts";
 import { createPaint } from "./report.ts";
 

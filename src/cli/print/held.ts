@@ -8,7 +8,7 @@ import {
   isData,
   type ProblemReport,
   sizeOf,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { Confirmation } from "../../operations/index.ts";

@@ -1,4 +1,4 @@
-import type { PauseReport, PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import type { PauseReport, PinReport, StatusReport } from "../../addons/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { PlanReport, ResumeReport, UnpauseReport } from "../../operations/index.ts";

@@ -1,4 +1,4 @@
-import type { PackagePlan } from "../../controllers/addon/index.ts";
+import type { PackagePlan } from "../../addons/index.ts";
 import { canonicalJson, compareText } from "../../object/index.ts";
 import type { FieldChange, PlanReport, StepReport } from "../../operations/index.ts";
 

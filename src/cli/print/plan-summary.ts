@@ -1,4 +1,4 @@
-import { DATA_WARNINGS } from "../../controllers/addon/index.ts";
+import { DATA_WARNINGS } from "../../addons/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { abridged, describeRef, holdsData, type ObjectRef } from "../../object/index.ts";
 import type { PlanReport, StepReport } from "../../operations/index.ts";

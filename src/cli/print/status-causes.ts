@@ -11,7 +11,7 @@ import {
   readerOf,
   type StatusObject,
   type StatusReport,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { formatAge } from "../terminal/format-age.ts";
 import { formatPlace } from "../terminal/table.ts";

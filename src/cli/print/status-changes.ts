@@ -1,5 +1,5 @@
+import type { FileState, StatusObject, StatusReport } from "../../addons/index.ts";
 import { appearanceOfAddon } from "../../appearance/index.ts";
-import type { FileState, StatusObject, StatusReport } from "../../controllers/addon/index.ts";
 import { describeRef } from "../../object/index.ts";
 import { formatPlace, formatSummary } from "../terminal/table.ts";
 import { cellOf, stateCell } from "./state.ts";

@@ -1,4 +1,4 @@
-import type { StatusReport } from "../../controllers/addon/index.ts";
+import type { StatusReport } from "../../addons/index.ts";
 import { reportsRbacDenial } from "../../kube/index.ts";
 
 /**

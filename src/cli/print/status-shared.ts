@@ -1,6 +1,6 @@
 // One outage often affects many add-ons for the same reason. The short status prints a shared reason once, with the
 // affected objects below it.
-import type { StatusReport } from "../../controllers/addon/index.ts";
+import type { StatusReport } from "../../addons/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import { addonOfItem } from "../../operations/index.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";

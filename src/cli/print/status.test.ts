@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { StatusReport } from "../../controllers/addon/index.ts";
+import type { StatusReport } from "../../addons/index.ts";
 import { createProgress } from "../terminal/progress.ts";
 import { runCli } from "../test-host.case.ts";
 import { progressOn } from "./addons.ts";

@@ -1,4 +1,3 @@
-import { appearanceOfAddon } from "../../appearance/index.ts";
 import {
   type ChangeNote,
   canConfirm,
@@ -8,7 +7,8 @@ import {
   type HeldItem,
   readerOf,
   type StatusReport,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { appearanceOfAddon } from "../../appearance/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { abridged, describeRef } from "../../object/index.ts";
 import { addonOfItem, statusOfAddon } from "../../operations/index.ts";

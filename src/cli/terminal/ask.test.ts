@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import type { HeldReport, StatusView } from "../../controllers/addon/index.ts";
+import type { HeldReport, StatusView } from "../../addons/index.ts";
 import type { RevisionSummary } from "../../history/index.ts";
 import type { PlanReport } from "../../operations/index.ts";
 import { EXIT } from "../exit-codes.ts";

@@ -1,4 +1,4 @@
-import { hostOf } from "../../controllers/addon/index.ts";
+import { hostOf } from "../../addons/index.ts";
 import { isLoopbackName } from "../../loopback/index.ts";
 import { fieldOf, isJsonObject, type KubeObject } from "../../object/index.ts";
 

@@ -1,6 +1,6 @@
+import { SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { linkedController, runProcess, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";

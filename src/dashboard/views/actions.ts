@@ -1,5 +1,4 @@
-import { type Clock, Limiter } from "../../async/index.ts";
-import type { OwnConfigMap, PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import type { OwnConfigMap, PinReport, StatusReport } from "../../addons/index.ts";
 import {
   type AddonView,
   type PauseTarget as ControlTarget,
@@ -7,7 +6,8 @@ import {
   targetId,
   writeConfirmation,
   writePause,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { type Clock, Limiter } from "../../async/index.ts";
 import { assertNever, KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";

@@ -1,7 +1,7 @@
 // Explains why an add-on is not in sync and ready, and what to do. The add-on's state is read from the status report, not
 // computed here. Pure.
 
-import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
+import type { AddonDetails, AddonStatus, StatusReport } from "../../addons/index.ts";
 import {
   checkFix,
   commandLine,
@@ -15,7 +15,7 @@ import {
   retry,
   seeVersions,
   sizeOf,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";
 import type { Cause } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";

@@ -1,6 +1,6 @@
+import type { AddonDetails, AddonStatus, AddonView, StatusReport } from "../../addons/index.ts";
+import { workloadResource } from "../../addons/index.ts";
 import { OBJECT_STATES } from "../../appearance/index.ts";
-import type { AddonDetails, AddonStatus, AddonView, StatusReport } from "../../controllers/addon/index.ts";
-import { workloadResource } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type FieldPath, formatPath, isJsonObject, type ObjectRef, refKey } from "../../object/index.ts";
 import { statusOfAddon } from "../../operations/index.ts";

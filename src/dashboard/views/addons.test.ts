@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import type { AddonDetails, AddonStatus, StatusReport } from "../../addons/index.ts";
 import { appearanceOfAddon } from "../../appearance/index.ts";
-import type { AddonDetails, AddonStatus, StatusReport } from "../../controllers/addon/index.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
 import { graphOf } from "./addon-detail.ts";
 import { addonsOf, summaryOf } from "./addons.ts";

@@ -1,10 +1,10 @@
 // Converts the add-ons in a status report to their UI views. States are copied from the report, so they match `keelson
 // status`.
 
+import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../addons/index.ts";
+import { byUrgency } from "../../addons/index.ts";
 import type { ObjectState, ReadinessView } from "../../appearance/index.ts";
 import { appearanceOfAddon, describeChart } from "../../appearance/index.ts";
-import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../controllers/addon/index.ts";
-import { byUrgency } from "../../controllers/addon/index.ts";
 import { compareText } from "../../object/index.ts";
 import { latestNotes, statusOfAddon } from "../../operations/index.ts";
 import type { Addon, AddonFile, Cause, ProblemView } from "../api/addon-types.ts";

@@ -1,4 +1,4 @@
-import type { PauseReport, PinReport, StatusReport } from "../../controllers/addon/index.ts";
+import type { PauseReport, PinReport, StatusReport } from "../../addons/index.ts";
 import type { DesiredObject } from "../../engine/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";

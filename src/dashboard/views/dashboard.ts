@@ -1,5 +1,5 @@
+import type { AddonObserver } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
-import type { AddonObserver } from "../../controllers/addon/index.ts";
 import type { Journal } from "../../history/index.ts";
 import type { Route } from "../../http/index.ts";
 import type { Logger } from "../../log/index.ts";

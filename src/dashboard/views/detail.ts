@@ -1,5 +1,5 @@
 import { dump } from "js-yaml";
-import { workloadResource } from "../../controllers/addon/index.ts";
+import { workloadResource } from "../../addons/index.ts";
 import type { DesiredObject, LiveRecord, SetIdentity } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";

@@ -1,4 +1,4 @@
-import { type OwnConfigMap, parseOwn } from "../../controllers/addon/index.ts";
+import { type OwnConfigMap, parseOwn } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { fencedClient, type KubeClient, type WriteResult } from "../../kube/index.ts";
 

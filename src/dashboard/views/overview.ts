@@ -1,6 +1,6 @@
+import type { AddonView, StatusReport } from "../../addons/index.ts";
+import { explainRemovals, type HeldItem, workloadResource } from "../../addons/index.ts";
 import { OBJECT_STATES, type ObjectState, type PhaseView } from "../../appearance/index.ts";
-import type { AddonView, StatusReport } from "../../controllers/addon/index.ts";
-import { explainRemovals, type HeldItem, workloadResource } from "../../controllers/addon/index.ts";
 import { refKey } from "../../object/index.ts";
 import { confirmationsOf } from "../../operations/index.ts";
 import type { HeldList, RemovalReasonView } from "../api/held-types.ts";

@@ -1,11 +1,4 @@
-import {
-  eventsAbout,
-  podsOf,
-  readLogEnd,
-  readPodMask,
-  replicaSetsOf,
-  workloadResource,
-} from "../../controllers/addon/index.ts";
+import { eventsAbout, podsOf, readLogEnd, readPodMask, replicaSetsOf, workloadResource } from "../../addons/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { describeRef, fieldOf, type KubeObject, type ObjectRef } from "../../object/index.ts";

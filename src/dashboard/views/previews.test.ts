@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { type AddonView, heldReport } from "../../controllers/addon/index.ts";
-import { engineStatus, kept } from "../../controllers/addon/samples.case.ts";
+import { type AddonView, heldReport } from "../../addons/index.ts";
+import { engineStatus, kept } from "../../addons/samples.case.ts";
 import type { PlanReport, StepReport } from "../../operations/index.ts";
 import type { RevisionDiff } from "../api/history-types.ts";
 import { previewPrune, previewResume, previewRollback, previewUnpause } from "./previews.ts";

@@ -9,7 +9,7 @@ import {
   listIdOf,
   type PinReport,
   shownIn,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
 import type { PlanReport, StepReport } from "../../operations/index.ts";

@@ -1,4 +1,4 @@
-import { describeItem, type Explanation, sizeOf } from "../../controllers/addon/index.ts";
+import { describeItem, type Explanation, sizeOf } from "../../addons/index.ts";
 import { refKey } from "../../object/index.ts";
 import type { RemovalReasonView } from "../api/held-types.ts";
 import { shortText } from "./texts.ts";

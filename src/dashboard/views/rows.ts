@@ -1,5 +1,5 @@
+import { adviceOn, failureText } from "../../addons/index.ts";
 import type { ObjectState } from "../../appearance/index.ts";
-import { adviceOn, failureText } from "../../controllers/addon/index.ts";
 import {
   type DesiredObject,
   describeConflict,

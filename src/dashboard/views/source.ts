@@ -1,7 +1,7 @@
+import type { AddonObserver, AddonView, StatusReport } from "../../addons/index.ts";
+import { addonIdentity } from "../../addons/index.ts";
 import type { PhaseView } from "../../appearance/index.ts";
 import { type Clock, withTimeout } from "../../async/index.ts";
-import type { AddonObserver, AddonView, StatusReport } from "../../controllers/addon/index.ts";
-import { addonIdentity } from "../../controllers/addon/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";

@@ -1,4 +1,4 @@
-import { failureText } from "../../controllers/addon/index.ts";
+import { failureText } from "../../addons/index.ts";
 import type { Change } from "../../engine/index.ts";
 import type { FieldChangeView, TimelineEntry } from "../api/object-types.ts";
 import { nameOf } from "./rows.ts";

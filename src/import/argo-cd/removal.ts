@@ -1,6 +1,6 @@
 // Finds what has to be deleted to remove Argo CD itself.
 
-import { findReleases } from "../../controllers/addon/index.ts";
+import { findReleases } from "../../addons/index.ts";
 import {
   type GroupKind,
   type KubeObject,

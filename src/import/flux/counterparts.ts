@@ -1,6 +1,6 @@
 // What Flux does to objects after the build, as patches and transformers of a kustomization.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import {
   type JsonObject,
   type KubeObject,

@@ -1,7 +1,7 @@
 // Packages read variables and values from copies in keelson-system. If a Kustomization declares the original, its package
 // declares the copy too, so that an edit in Git still reaches the readers. The original stays, because Pods may mount it.
 
-import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { COPY_ANNOTATION, type JsonObject, type KubeObject } from "../../object/index.ts";
 import { listAt, textAt } from "../declaration.ts";
 import { idOf } from "../helm/releases.ts";

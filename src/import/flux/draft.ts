@@ -1,6 +1,6 @@
 // Builds the package of a Kustomization. Renders show what its files have, and which form of the package is right.
 
-import { SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import { documentsOf } from "../../manifest/index.ts";
 import {

@@ -1,6 +1,6 @@
 // Finds how Flux is installed, for the steps that remove it.
 
-import { MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS, releaseOfHelmRelease } from "../../addons/index.ts";
 import type { KubeObject } from "../../object/index.ts";
 import { type ClusterObjects, listAt, textAt, unlessForbidden } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";

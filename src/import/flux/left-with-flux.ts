@@ -1,6 +1,6 @@
 // Finds what stays with Flux and is affected by the releases and Kustomizations that move, or can still harm them.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type KubeObject, managerMarksOf } from "../../object/index.ts";
 import { type ClusterObjects, listAt, textAt } from "../declaration.ts";

@@ -1,6 +1,6 @@
 // Finds what declares one of Flux's objects.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type KubeObject, managerMarksOf, PACKAGE_LABEL, refKey, refOf } from "../../object/index.ts";
 import { readFamily } from "../argo-cd/reading.ts";

@@ -1,6 +1,6 @@
 // Finds what is left of Flux once the packages have taken over.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type KubeObject, listSome, parseApiVersion } from "../../object/index.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";

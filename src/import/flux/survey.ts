@@ -1,6 +1,6 @@
 // What the cluster says about all Kustomizations together: which objects each has, and what they share.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import { type KubeObject, managerMarksOf, type ObjectRef, refKey } from "../../object/index.ts";
 import type { Clone } from "../clone.ts";
 import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts";

@@ -1,6 +1,6 @@
 // Reads Flux's Kustomizations as units.
 
-import { findReleases } from "../../controllers/addon/index.ts";
+import { findReleases } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeObject } from "../../object/index.ts";
 import { type Clone, Elsewhere } from "../clone.ts";

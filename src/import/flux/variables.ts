@@ -1,6 +1,6 @@
 // Turns a Kustomization's `postBuild` into the variables of a descriptor.
 
-import { MANAGER_KINDS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { documentsOf } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, type KubeObject } from "../../object/index.ts";

@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type HelmRevision, inputDifferences } from "../../controllers/addon/index.ts";
+import { type HelmRevision, inputDifferences } from "../../addons/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { withoutCredentials } from "../../log/index.ts";
 import { equalJson, fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";

@@ -1,6 +1,6 @@
 // Checks that a release can keep what its HelmRelease means.
 
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type KubeObject, refKey, refOf } from "../../object/index.ts";
 import { readEach } from "../argo-cd/reading.ts";

@@ -1,6 +1,6 @@
 // Reads a release's declaration from its Flux HelmRelease (helm.toolkit.fluxcd.io, v2 and its betas).
 
-import { type HelmRevision, MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
+import { type HelmRevision, MANAGER_KINDS, releaseOfHelmRelease } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import {
   fieldOf,

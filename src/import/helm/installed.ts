@@ -1,4 +1,4 @@
-import type { HelmRelease, HelmRevision } from "../../controllers/addon/index.ts";
+import type { HelmRelease, HelmRevision } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Clone } from "../clone.ts";
 import { type ClusterObjects, type Declaration, UNDECLARED } from "../declaration.ts";

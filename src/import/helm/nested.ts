@@ -1,7 +1,7 @@
 // A chart can render the HelmRelease of another release. If Keelson applied that object, Flux would install over the other
 // release, and uninstall it at the next deletion. So the two move together and without that object, or neither moves.
 
-import { findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../../controllers/addon/index.ts";
+import { findReleases, MANAGER_KINDS, releaseOfHelmRelease } from "../../addons/index.ts";
 import { fieldOf, isJsonObject, type KubeObject, parseApiVersion } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { PackagePatch } from "../../source/index.ts";

@@ -1,6 +1,6 @@
 // Finds the Helm releases that `keelson import` was asked for.
 
-import { CONFIG_MAPS, findReleases, type HelmRelease, readRelease } from "../../controllers/addon/index.ts";
+import { CONFIG_MAPS, findReleases, type HelmRelease, readRelease } from "../../addons/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { SECRETS } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";

@@ -1,6 +1,6 @@
 // Reads Helm's releases as units.
 
-import { previewTakeOver } from "../../controllers/addon/index.ts";
+import { previewTakeOver } from "../../addons/index.ts";
 import { isAborted, isKeelsonError } from "../../errors/index.ts";
 import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import { type FoundPackage, releaseNameOf, type ValidPackage } from "../../source/index.ts";

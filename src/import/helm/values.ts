@@ -1,6 +1,6 @@
 // Splits a release's values into those that may be in clear text, those that stay in their Secrets, and other secret ones.
 
-import { type HelmRevision, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { type HelmRevision, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { equalJson, fieldOf, isJsonObject, type JsonObject, parseJson, stringifyJson } from "../../object/index.ts";
 import { mergeValues, type ValuesReference, valueIn, withTarget } from "../../source/index.ts";
 import { type SecretTest, secretTest } from "../credentials.ts";

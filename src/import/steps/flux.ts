@@ -1,4 +1,4 @@
-import { MANAGER_KINDS, SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS, SUSPEND_FLAGS, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import type { Controller } from "../declaration.ts";
 import type { ImportReport } from "../import.ts";
 import { type ImportedRelease, moves } from "../report.ts";

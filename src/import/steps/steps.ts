@@ -1,4 +1,4 @@
-import { UNMANAGE_FLAGS } from "../../controllers/addon/index.ts";
+import { UNMANAGE_FLAGS } from "../../addons/index.ts";
 import { listSome } from "../../object/index.ts";
 import type { ImportReport } from "../import.ts";
 import { type Imported, moves } from "../report.ts";

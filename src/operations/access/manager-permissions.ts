@@ -1,4 +1,4 @@
-import { MANAGER_KINDS } from "../../controllers/addon/index.ts";
+import { MANAGER_KINDS } from "../../addons/index.ts";
 import type { Discovery } from "../../kube/index.ts";
 import type { Permission } from "./permission.ts";
 

@@ -1,6 +1,6 @@
 // The permissions that the daemon needs whatever its add-ons are.
 
-import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { KUBE_SYSTEM, namesOf, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { DASHBOARD_KEYS_NAME, revertedName } from "../../history/index.ts";
 import { type Permission, type PermissionsInput, permissionsTo } from "./permission.ts";
 

@@ -1,4 +1,4 @@
-import { SYSTEM_NAMESPACE, workloadResource } from "../../controllers/addon/index.ts";
+import { SYSTEM_NAMESPACE, workloadResource } from "../../addons/index.ts";
 import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../../engine/index.ts";
 import { failuresName, overridesName } from "../../history/index.ts";
 import { treeOf } from "../../manifest/index.ts";

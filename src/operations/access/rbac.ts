@@ -1,6 +1,6 @@
+import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { prunableKinds } from "../../config/index.ts";
-import { describeAbsence, desiredAddons, SYSTEM_NAMESPACE, treatedAdmission } from "../../controllers/addon/index.ts";
 import type { Declared, DesiredObject } from "../../engine/index.ts";
 import { type DesiredSet, resolveDesired } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";

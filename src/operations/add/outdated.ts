@@ -1,7 +1,7 @@
 import { posix } from "node:path";
+import { describeAbsence, environmentError, type ProblemReport } from "../../addons/index.ts";
 import { Limiter } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { describeAbsence, environmentError, type ProblemReport } from "../../controllers/addon/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import { documentsOf } from "../../manifest/index.ts";
 import { compareText, fieldOf } from "../../object/index.ts";

@@ -1,5 +1,5 @@
-import type { Place } from "../../controllers/addon/index.ts";
-import { addonAt, isAddonFile } from "../../controllers/addon/index.ts";
+import type { Place } from "../../addons/index.ts";
+import { addonAt, isAddonFile } from "../../addons/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import type { PlanReport } from "../reports.ts";

@@ -1,6 +1,6 @@
 // `keelson apply`: locks the add-on set against other Keelson instances (the "claim"), and runs the daemon's reconcile loop
 // until no work is left. One such run is called a pass.
-import { linkedController } from "../../async/index.ts";
+
 import {
   type AddonStatus,
   applyAdmissionControls,
@@ -14,7 +14,8 @@ import {
   SetClaim,
   untilIdle,
   watchControl,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { linkedController } from "../../async/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { isAborted, messageOf } from "../../errors/index.ts";
 import { ChangeLog } from "../../log/index.ts";

@@ -15,7 +15,7 @@ import {
   stagesOf,
   unreportedIn,
   withHeldChanges,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { compareSteps, type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { describeRef, refKey } from "../../object/index.ts";

@@ -1,4 +1,4 @@
-import { activeOf, renderOf } from "../../controllers/addon/index.ts";
+import { activeOf, renderOf } from "../../addons/index.ts";
 import type { CheckContext } from "../../render/index.ts";
 import { valueWarnings } from "../offline/value-warnings.ts";
 import type { PlanReport, ValueWarning } from "../reports.ts";

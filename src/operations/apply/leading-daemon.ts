@@ -10,7 +10,7 @@ import {
   STATE_KEY,
   STATUS_KEY,
   sourceNameIn,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import type { PredictedDaemon } from "../reports.ts";
 
 /** The settings of the daemon that is the leader, as far as they can be read from the cluster. */

@@ -1,7 +1,5 @@
 // Starts the add-on reconcile loop for a CLI command such as `plan` or `apply`. Nothing in this file writes to the cluster.
 
-import { type Clock, systemClock } from "../../async/index.ts";
-import type { Settings } from "../../config/index.ts";
 import {
   AddonLoop,
   type AddonSnapshot,
@@ -26,7 +24,9 @@ import {
   type SetOptions,
   type SetParts,
   STATE_KEY,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { type Clock, systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../history/index.ts";

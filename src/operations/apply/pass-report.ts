@@ -5,7 +5,7 @@ import {
   heldReport,
   type ProblemReport,
   type SummaryReport,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import {
   type Change,
   type DesiredObject,

@@ -9,7 +9,7 @@ import {
   problemReports,
   type UpgradeRules,
   withHeldChanges,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import type { ObjectRow } from "../../engine/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";

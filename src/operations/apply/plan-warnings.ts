@@ -1,4 +1,4 @@
-import { type SetParts, stagesOf, unreportedIn } from "../../controllers/addon/index.ts";
+import { type SetParts, stagesOf, unreportedIn } from "../../addons/index.ts";
 import { refKey } from "../../object/index.ts";
 import { isAllMaskedWarning } from "../../render/index.ts";
 import { isFromCrds } from "../../source/index.ts";

@@ -1,4 +1,4 @@
-import { ownWrites, type SetOptions, type SetParts } from "../../controllers/addon/index.ts";
+import { ownWrites, type SetOptions, type SetParts } from "../../addons/index.ts";
 import { webhookObjectsOf } from "../../engine/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { type KubeObject, refKey, refOf } from "../../object/index.ts";

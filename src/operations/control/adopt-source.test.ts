@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { APPLYSET_ID_LABEL, applySetId, TOOLING_ANNOTATION } from "../../addons/index.ts";
 import { type ApiServer, startApiServer } from "../../apiserver/index.ts";
 import { systemClock } from "../../async/index.ts";
-import { APPLYSET_ID_LABEL, applySetId, TOOLING_ANNOTATION } from "../../controllers/addon/index.ts";
 import { createPlainClient, type KubeClient } from "../../kube/index.ts";
 import { PART_OF_LABEL } from "../../object/index.ts";
 import { findForeignSet, listMembers } from "./adopt-source.ts";

@@ -6,7 +6,7 @@ import {
   parseParent,
   TOOLING_ANNOTATION,
   toolNameOf,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { ApiResource, KubeClient } from "../../kube/index.ts";
 import {

@@ -1,5 +1,3 @@
-import { systemClock } from "../../async/index.ts";
-import type { Settings } from "../../config/index.ts";
 import {
   APPLYSET_PART_OF_LABEL,
   ApplySetKeeper,
@@ -11,7 +9,9 @@ import {
   type ProblemReport,
   parentRefOf,
   TOOLING_ANNOTATION,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
 import type { SetIdentity } from "../../engine/index.ts";
 import { type DesiredObject, type DesiredSet, identityFor, resolveDesired } from "../../engine/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";

@@ -1,11 +1,5 @@
+import { formatEnvironment, namesOf, olderNodes, parseEnvironment, writeEnvironment } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import {
-  formatEnvironment,
-  namesOf,
-  olderNodes,
-  parseEnvironment,
-  writeEnvironment,
-} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { controlOf, type HistoryPorts, historyPorts } from "../history/history-ports.ts";

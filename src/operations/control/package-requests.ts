@@ -1,5 +1,3 @@
-import { systemClock } from "../../async/index.ts";
-import type { Settings } from "../../config/index.ts";
 import {
   findReleases,
   hasPasswordsForData,
@@ -7,7 +5,9 @@ import {
   NO_RELEASE,
   namesOf,
   writePackageRequest,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { commandSource, type OperationIo, requesterOf, withClient } from "../../setup/index.ts";

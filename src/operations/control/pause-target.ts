@@ -1,4 +1,4 @@
-import type { PauseTarget } from "../../controllers/addon/index.ts";
+import type { PauseTarget } from "../../addons/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern } from "../../history/index.ts";
 import type { ApiResource } from "../../kube/index.ts";

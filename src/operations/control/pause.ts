@@ -1,7 +1,7 @@
+import type { PauseReport } from "../../addons/index.ts";
+import { namesOf, pauseReport, removePauses, writePause } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { parseDuration } from "../../config/index.ts";
-import type { PauseReport } from "../../controllers/addon/index.ts";
-import { namesOf, pauseReport, removePauses, writePause } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";

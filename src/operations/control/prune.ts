@@ -1,5 +1,4 @@
-import type { Settings } from "../../config/index.ts";
-import type { Control, Covered, HeldReport } from "../../controllers/addon/index.ts";
+import type { Control, Covered, HeldReport } from "../../addons/index.ts";
 import {
   confirmationOf,
   confirmedDigest,
@@ -13,7 +12,8 @@ import {
   shownIn,
   staleConfirmation,
   writeConfirmation,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";

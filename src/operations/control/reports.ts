@@ -1,11 +1,4 @@
-import type {
-  HeldChangeReport,
-  HeldObject,
-  PauseReport,
-  PinReport,
-  Place,
-  ProblemReport,
-} from "../../controllers/addon/index.ts";
+import type { HeldChangeReport, HeldObject, PauseReport, PinReport, Place, ProblemReport } from "../../addons/index.ts";
 import type { ObjectRef } from "../../object/index.ts";
 
 // The results of resume, adopt and confirm. Their field names are part of the command line's interface.

@@ -1,7 +1,8 @@
 // Finds out whether a resume could bring back the version that was rolled back.
+
+import { type StatusReport, wantedContent } from "../../addons/index.ts";
 import { linkedController } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { type StatusReport, wantedContent } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { isRemotePath } from "../../source/index.ts";

@@ -1,4 +1,3 @@
-import type { Settings } from "../../config/index.ts";
 import {
   isAbout,
   isRejected,
@@ -8,7 +7,8 @@ import {
   targetId,
   wantedContent,
   writeResume,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
+import { namesOf, type PinReport, pinReport, writePackageRequest } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { namesOf, type PinReport, pinReport, writePackageRequest } from "../../controllers/addon/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import {
   controlOf,

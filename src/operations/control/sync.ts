@@ -1,6 +1,6 @@
+import { namesOf, requestSync, type SyncResult } from "../../addons/index.ts";
 import { systemClock, withTimeout } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { namesOf, requestSync, type SyncResult } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { readStatus, status } from "../status/status.ts";

@@ -1,13 +1,6 @@
+import { describeTarget, namesOf, type PauseTarget, pauseReport, removePauses, targetId } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import {
-  describeTarget,
-  namesOf,
-  type PauseTarget,
-  pauseReport,
-  removePauses,
-  targetId,
-} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
+import { acceptLoss, namesOf, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { acceptLoss, namesOf, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import type { FsckReport } from "../reports.ts";
 

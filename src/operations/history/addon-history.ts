@@ -7,7 +7,7 @@ import {
   ownCause,
   renderOf,
   type StatusReport,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
 import { type HistorySet, ifUnreadable, isoOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";

@@ -1,5 +1,5 @@
 // Finds the add-on that a user means.
-import { choose, type Named, named, type Situation } from "../../controllers/addon/index.ts";
+import { choose, type Named, named, type Situation } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
 import { findAddon, requireAddon } from "../status/addon-name.ts";

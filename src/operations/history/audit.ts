@@ -1,7 +1,7 @@
+import { hostOf, type StatusReport } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { parseDuration } from "../../config/index.ts";
-import { hostOf, type StatusReport } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { JournalCheck, JournalLine, JournalPlace, JournalQuery } from "../../history/index.ts";
 import {

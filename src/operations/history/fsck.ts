@@ -1,6 +1,6 @@
+import type { ProblemReport } from "../../addons/index.ts";
+import { describeAbsence, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import type { ProblemReport } from "../../controllers/addon/index.ts";
-import { describeAbsence, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
 import type { SetIdentity } from "../../engine/index.ts";
 import { identityFor, isAppliedBy } from "../../engine/index.ts";
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";

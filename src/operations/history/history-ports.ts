@@ -1,5 +1,3 @@
-import { systemClock } from "../../async/index.ts";
-import type { Settings } from "../../config/index.ts";
 import {
   namesOf,
   parseControl,
@@ -9,7 +7,9 @@ import {
   type State,
   type StoredSet,
   withAutomaticPins,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { ifForbidden, isKeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
+import { type PinReport, pinReport, type StatusReport } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { type PinReport, pinReport, type StatusReport } from "../../controllers/addon/index.ts";
 import type { RevisionSummary } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";

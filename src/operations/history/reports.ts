@@ -1,4 +1,4 @@
-import type { PinReport, Place, StatusReport } from "../../controllers/addon/index.ts";
+import type { PinReport, Place, StatusReport } from "../../addons/index.ts";
 import type { JournalLine, RevisionMode, RevisionSummary } from "../../history/index.ts";
 import type { KubeObject, ObjectRef } from "../../object/index.ts";
 import type { FieldChange } from "../reports.ts";

@@ -1,4 +1,4 @@
-import { isInstalled, isRefused, whyIncomplete } from "../../controllers/addon/index.ts";
+import { isInstalled, isRefused, whyIncomplete } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type Revision, unservedKinds } from "../../history/index.ts";
 import { type ManifestObject, ownedBy } from "../../manifest/index.ts";

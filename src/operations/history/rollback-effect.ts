@@ -1,6 +1,7 @@
 // Finds the effects of a rollback that the difference between two revisions does not show.
+
+import type { PinReport, StatusReport } from "../../addons/index.ts";
 import { Limiter, throwIfAborted, withTimeout } from "../../async/index.ts";
-import type { PinReport, StatusReport } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { Revision, RevisionObject } from "../../history/index.ts";
 import { addonOf } from "../../manifest/index.ts";

@@ -1,5 +1,5 @@
 // What a rollback would change. It leaves some objects as they are, although its two revisions differ in them.
-import { activeOf, isMentioned, renderOf, SYSTEM_NAMESPACE } from "../../controllers/addon/index.ts";
+import { activeOf, isMentioned, renderOf, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import {
   diffRevisions,
   type maskOfRevisions,

@@ -1,5 +1,5 @@
+import { namesOf, type PinReport, pinReport, rollbackTarget, writePin } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { namesOf, type PinReport, pinReport, rollbackTarget, writePin } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
+import { loadOverrides } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { loadOverrides } from "../../controllers/addon/index.ts";
 import { type OperationIo, renderSettings } from "../../setup/index.ts";
 import type { ValueWarning } from "../reports.ts";
 import { eachEnvironment } from "./render-packages.ts";

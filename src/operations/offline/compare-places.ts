@@ -1,4 +1,4 @@
-import type { ProblemReport } from "../../controllers/addon/index.ts";
+import type { ProblemReport } from "../../addons/index.ts";
 
 /** Orders by file, then by line. */
 export function comparePlaces(

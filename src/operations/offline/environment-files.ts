@@ -2,8 +2,8 @@
 // consider every environment.
 
 import { posix } from "node:path";
+import { loadOverrides } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { loadOverrides } from "../../controllers/addon/index.ts";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { fieldOf } from "../../object/index.ts";
 import { commandSource, type OperationIo } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
+import { describeAbsence, type ProblemReport } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { describeAbsence, type ProblemReport } from "../../controllers/addon/index.ts";
 import { addonOf, imagesOf } from "../../manifest/index.ts";
 import { compareText } from "../../object/index.ts";
 import type { OperationIo } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { configMap, snapshotOf } from "../../controllers/addon/samples.case.ts";
+import { configMap, snapshotOf } from "../../addons/samples.case.ts";
 import { lintReport } from "./lint.ts";
 
 const MODE = "addonmanager.kubernetes.io/mode";

@@ -1,11 +1,11 @@
-import type { Settings } from "../../config/index.ts";
 import {
   conflictingFields,
   describeAbsence,
   type ProblemReport,
   treatmentOfObject,
   withRuleProblems,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { type Declaration, describeDuplicates } from "../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
 import { namespaceOf } from "../../manifest/index.ts";

@@ -1,4 +1,4 @@
-import { treatmentOfObject } from "../../controllers/addon/index.ts";
+import { treatmentOfObject } from "../../addons/index.ts";
 import { addonOf, isProtecting, treeOf } from "../../manifest/index.ts";
 import { hasNodeNetwork, PRUNE_ANNOTATION, PRUNE_CONFIRM } from "../../object/index.ts";
 import type { OfflineDirectory } from "./render-packages.ts";

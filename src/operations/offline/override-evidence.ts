@@ -1,5 +1,5 @@
 // Reads what `keelson override` needs to detect a manual change: the live object, the applied manifest, and reverted drift.
-import { systemClock } from "../../async/index.ts";
+
 import {
   addonIdentity,
   namesOf,
@@ -7,7 +7,8 @@ import {
   type RevertedDrift,
   readReverted,
   SYSTEM_NAMESPACE,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock } from "../../async/index.ts";
 import { identityFor } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { parseObjectPattern, type RevisionObject } from "../../history/index.ts";

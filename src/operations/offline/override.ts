@@ -1,5 +1,5 @@
+import type { RevertedDrift } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import type { RevertedDrift } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { createPatch, manualPatch, patchedFields, strategicMerge, treeOf } from "../../manifest/index.ts";
 import {

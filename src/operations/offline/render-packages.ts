@@ -1,8 +1,8 @@
 import { readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative, sep } from "node:path";
+import type { UpgradeRules } from "../../addons/index.ts";
+import { environmentError, loadOverrides, upgradeRules } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import type { UpgradeRules } from "../../controllers/addon/index.ts";
-import { environmentError, loadOverrides, upgradeRules } from "../../controllers/addon/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../../errors/index.ts";
 import {
   describeHooksOutsideSync,

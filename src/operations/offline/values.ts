@@ -1,5 +1,5 @@
+import { valuesOfAddon } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { valuesOfAddon } from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { ManifestSnapshot, Problem } from "../../manifest/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";

@@ -1,5 +1,5 @@
 // What the commands without a cluster say about variables. Pure.
-import type { ProblemReport } from "../../controllers/addon/index.ts";
+import type { ProblemReport } from "../../addons/index.ts";
 import { type ManifestSnapshot, namespaceOf } from "../../manifest/index.ts";
 import { type FoundPackage, substitutes } from "../../source/index.ts";
 

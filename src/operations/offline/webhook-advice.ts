@@ -1,5 +1,5 @@
+import { ownWrites, treatmentOfObject } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { ownWrites, treatmentOfObject } from "../../controllers/addon/index.ts";
 import { addonOf, namespaceOf, treeOf } from "../../manifest/index.ts";
 import { refOf } from "../../object/index.ts";
 import { describeCycle, findCycles, isConfiguration, mayMatter } from "../../webhooks/index.ts";

@@ -1,4 +1,4 @@
-import { matchingAddons } from "../../controllers/addon/index.ts";
+import { matchingAddons } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { Revision } from "../../history/index.ts";
 import { addonOf, versionOfObjects } from "../../manifest/index.ts";

@@ -5,7 +5,7 @@ import {
   isData,
   type StatusReport,
   sizeOf,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
 import { addonOfFile } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
 import { findAddon, requireAddon } from "./addon-name.ts";

@@ -1,7 +1,8 @@
 // Checks whether the daemon's status reflects the user's latest files. It may not yet, because a kubelet takes up to two
 // minutes to update a ConfigMap volume.
+
+import { CONFIG_MAPS, type StatusReport } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { CONFIG_MAPS, type StatusReport } from "../../controllers/addon/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { KubeReader } from "../../kube/index.ts";
 import { isJsonObject, type KubeObject } from "../../object/index.ts";

@@ -1,5 +1,5 @@
+import { failureText, type Place } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { failureText, type Place } from "../../controllers/addon/index.ts";
 import { describeReason, maskOf, refOfStep, type SetIdentity, type Step } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../../history/index.ts";

@@ -1,10 +1,5 @@
+import { type AddonStatus, type PinReport, type StatusReport, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { throwIfAborted, withTimeout } from "../../async/index.ts";
-import {
-  type AddonStatus,
-  type PinReport,
-  type StatusReport,
-  SYSTEM_NAMESPACE,
-} from "../../controllers/addon/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { type Failure, FailureStore, failuresName } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";

@@ -1,5 +1,5 @@
+import { describeNodes, readIgnoredNodes } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { describeNodes, readIgnoredNodes } from "../../controllers/addon/index.ts";
 import { describeRef, type ObjectRef } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 

@@ -1,6 +1,4 @@
-import { type Clock, systemClock } from "../../async/index.ts";
-import type { Settings } from "../../config/index.ts";
-import type { SetNames } from "../../controllers/addon/index.ts";
+import type { SetNames } from "../../addons/index.ts";
 import {
   askForAnswer,
   type DaemonReport,
@@ -9,7 +7,9 @@ import {
   type StatusView,
   SYSTEM_NAMESPACE,
   watchStatusText,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { type Clock, systemClock } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { kubeLease, type StoredLease } from "../../leader-election/index.ts";

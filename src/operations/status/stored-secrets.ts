@@ -1,4 +1,4 @@
-import { loadSecretObjects, StateStore } from "../../controllers/addon/index.ts";
+import { loadSecretObjects, StateStore } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { type KubeObject, type ObjectRef, refKey } from "../../object/index.ts";

@@ -1,5 +1,4 @@
-import { systemClock } from "../../async/index.ts";
-import type { OlderStatus, SetNames, StatusReport } from "../../controllers/addon/index.ts";
+import type { OlderStatus, SetNames, StatusReport } from "../../addons/index.ts";
 import {
   askForAnswer,
   findOlderStatus,
@@ -9,7 +8,8 @@ import {
   STATUS_KEY,
   withDigests,
   withGroupedAddons,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock } from "../../async/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { HistoryPorts } from "../history/history-ports.ts";
 

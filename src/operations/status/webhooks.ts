@@ -1,13 +1,13 @@
 // What `keelson status` adds about admission webhooks. The command reads the cluster for it, so that an idle daemon need not.
 
-import { systemClock, throwIfAborted, withTimeout } from "../../async/index.ts";
 import {
   ownWrites,
   readPodRefusal,
   type StatusReport,
   type UnreadyReport,
   webhookWarningsIn,
-} from "../../controllers/addon/index.ts";
+} from "../../addons/index.ts";
+import { systemClock, throwIfAborted, withTimeout } from "../../async/index.ts";
 import { isAborted } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { refKey, refOf } from "../../object/index.ts";

@@ -1,6 +1,6 @@
+import type { StatusReport, UnreadyReport } from "../../addons/index.ts";
+import { readUnreadyCause, workloadResource } from "../../addons/index.ts";
 import { throwIfAborted, withTimeout } from "../../async/index.ts";
-import type { StatusReport, UnreadyReport } from "../../controllers/addon/index.ts";
-import { readUnreadyCause, workloadResource } from "../../controllers/addon/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { StoredSecrets } from "./stored-secrets.ts";
 

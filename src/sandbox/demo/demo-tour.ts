@@ -1,7 +1,7 @@
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import type { StatusReport } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
-import type { StatusReport } from "../../controllers/addon/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { JournalLine } from "../../history/index.ts";
 import { isJsonObject } from "../../object/index.ts";

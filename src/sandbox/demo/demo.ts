@@ -1,11 +1,11 @@
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { StatusReport } from "../../addons/index.ts";
 import type { ApiServer } from "../../apiserver/index.ts";
 import { waitFor } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { loadSettings } from "../../config/index.ts";
-import type { StatusReport } from "../../controllers/addon/index.ts";
 import { run } from "../../daemon/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { createLogger, type Logger } from "../../log/index.ts";

@@ -2,8 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
-import { type Clock, systemClock } from "../../../src/async/index.ts";
-import type { PauseTarget } from "../../../src/controllers/addon/index.ts";
+import type { PauseTarget } from "../../../src/addons/index.ts";
 import {
   AddonController,
   type AddonOptions,
@@ -14,7 +13,8 @@ import {
   writePause,
   writePin,
   writeResume,
-} from "../../../src/controllers/addon/index.ts";
+} from "../../../src/addons/index.ts";
+import { type Clock, systemClock } from "../../../src/async/index.ts";
 import type { PrunePolicy } from "../../../src/engine/index.ts";
 import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";

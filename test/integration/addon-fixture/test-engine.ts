@@ -1,7 +1,7 @@
 import { onTestFinished } from "vitest";
+import { addonIdentity, namesOf } from "../../../src/addons/config-maps/identity.ts";
+import { desiredAddons } from "../../../src/addons/desired/labels.ts";
 import { systemClock } from "../../../src/async/index.ts";
-import { addonIdentity, namesOf } from "../../../src/controllers/addon/config-maps/identity.ts";
-import { desiredAddons } from "../../../src/controllers/addon/desired/labels.ts";
 import {
   type Change,
   Engine,

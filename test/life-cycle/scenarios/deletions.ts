@@ -1,5 +1,5 @@
 // What ends the wait of a deletion, and what does not.
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { NODES } from "../cluster.ts";
 import { pruneOf } from "../engine.ts";
 import { chart, plain, type Scenario } from "./stage.ts";

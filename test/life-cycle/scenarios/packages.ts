@@ -1,5 +1,5 @@
 // Hooks, renders, modes and the removal of packages.
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { CHART, generated, manifestsOf } from "../files.ts";
 import { chart, plain, type Scenario } from "./stage.ts";
 

@@ -1,5 +1,5 @@
 // Rollbacks by users and automatic ones.
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { LIMITS } from "../cluster.ts";
 import { generated } from "../files.ts";
 import { chart, plain, type Scenario, type Stage } from "./stage.ts";

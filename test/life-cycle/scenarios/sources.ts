@@ -1,5 +1,5 @@
 // Sources that may be the wrong ones, and inputs that are no files of an add-on.
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { NODES } from "../cluster.ts";
 import { chart, plain, type Scenario } from "./stage.ts";
 

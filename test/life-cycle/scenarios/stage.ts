@@ -1,4 +1,4 @@
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { CALM, type Cluster, type Control, type Timers } from "../cluster.ts";
 import type { AddonFiles, Directory, Objects } from "../files.ts";
 import { check } from "../judge.ts";

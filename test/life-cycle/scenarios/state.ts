@@ -1,5 +1,5 @@
 // The state is lost, restored or unwritable, and must not grow.
-import * as core from "../../../src/controllers/addon/decide/index.ts";
+import * as core from "../../../src/addons/decide/index.ts";
 import { CALM, LIMITS, NODES } from "../cluster.ts";
 import { chart, plain, type Scenario } from "./stage.ts";
 

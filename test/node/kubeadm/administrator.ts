@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
-import type { StatusReport } from "../../../src/controllers/addon/index.ts";
+import type { StatusReport } from "../../../src/addons/index.ts";
 import { healthyVersionOf } from "../../control-plane/healthy-versions.ts";
 import { eventually, repositoryRoot } from "../../control-plane/index.ts";
 import { guideSections } from "../../e2e/guide-sections.ts";

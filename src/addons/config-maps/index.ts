@@ -1,0 +1,57 @@
+/**
+ * # config-maps: a set's state in the cluster
+ *
+ * Reads and writes the set's own objects: the control ConfigMap (pauses, pins and confirmations), the saved state and
+ * the ApplySet parent. It also claims the set, so that only one process writes to it.
+ *
+ * It may import no other folder of `addons`. `.dependency-cruiser.cjs` lists the other modules that it may import.
+ */
+
+export { addonAt, isAddonFile, matchingAddons } from "./addon.ts";
+export {
+  APPLYSET_ID_LABEL,
+  applySetId,
+  inventoryOf,
+  parentRefOf,
+  parseParent,
+  TOOLING_ANNOTATION,
+  toolNameOf,
+} from "./applyset.ts";
+export { ApplySetKeeper } from "./applyset-keeper.ts";
+export {
+  type Confirmed,
+  type Control,
+  confirmedDigest,
+  isAbout,
+  type Pause,
+  type PauseTarget,
+  type Pin,
+  parseControl,
+  type Rejections,
+  staleConfirmation,
+  targetId,
+  watchControl,
+} from "./control.ts";
+export {
+  removePauses,
+  writeConfirmation,
+  writePackageRequest,
+  writePause,
+  writePin,
+  writeResume,
+} from "./control-writes.ts";
+export { formatEnvironment, parseEnvironment, writeEnvironment } from "./environment.ts";
+export { ownerOf } from "./guard.ts";
+export {
+  APPLYSET_PART_OF_LABEL,
+  addonIdentity,
+  hostOf,
+  KUBE_SYSTEM,
+  namesOf,
+  type SetNames,
+  SYSTEM_NAMESPACE,
+} from "./identity.ts";
+export { askForAnswer, type LivenessPorts, watchStatusText } from "./liveness.ts";
+export { CONFIG_MAPS, type OwnConfigMap, type OwnPorts, parseOwn, readOwn } from "./own-config-map.ts";
+export { decodeState, STATE_KEY, STATUS_KEY } from "./saved-state.ts";
+export { requestSync, type SyncResult } from "./sync.ts";

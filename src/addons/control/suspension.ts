@@ -1,0 +1,35 @@
+// Suspends writes for reasons other than a valid pause.
+import { type PausedUntil, UNTIL_RESUMED } from "../../engine/index.ts";
+import { refKey } from "../../object/index.ts";
+import { type Control, isAbout, type PauseTarget } from "../config-maps/control.ts";
+import type { SetView } from "../cycle/view.ts";
+import { entryAt } from "../decide/index.ts";
+
+/**
+ * Handles a rollback that was imported from an older Keelson release. Its revision is never applied, because it was stored
+ * in kube-system, where other clients could have changed it. Instead, every write that would differ from the revision is
+ * suspended. If the revision cannot be read, all writes are suspended.
+ */
+export function suspendedByImport({ suspended }: Control, view: Pick<SetView, "state">): PausedUntil | undefined {
+  if (suspended === undefined) return undefined;
+  return (ref, _file, of) => {
+    const { addons, notes } = view.state;
+    const versions = [...addons.values()].flatMap((addon) => entryAt(addon, suspended.revision)?.version ?? []);
+    const [member] = versions.flatMap(({ manifests }) => manifests.members.get(refKey(ref)) ?? []);
+    return notes.has(suspended.revision) && member?.digest === of?.digest ? undefined : UNTIL_RESUMED;
+  };
+}
+
+/** Suspends writes to the targets of invalid pause entries, so that a pause does not end just because it became invalid. */
+export function suspendedByInvalidPauses({ invalid }: Control): PausedUntil | undefined {
+  const pauses = invalid.filter(({ kind }) => kind === "pause");
+  if (pauses.length === 0) return undefined;
+  return (ref, file = "", { addon = "" } = { addon: "", digest: undefined }) => {
+    const targets: readonly PauseTarget[] = [
+      { kind: "object", ref },
+      { kind: "file", file },
+      { kind: "addon", addon },
+    ];
+    return pauses.some((entry) => targets.some((target) => isAbout(entry, target))) ? UNTIL_RESUMED : undefined;
+  };
+}

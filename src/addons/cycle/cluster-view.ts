@@ -1,0 +1,68 @@
+// Answers the core's questions about the cluster from the engine's rows.
+import { type Engine, type ObjectRow, takenAddress } from "../../engine/index.ts";
+import type { ClusterView, Member, State } from "../decide/index.ts";
+
+/** The dependencies of {@link clusterView}. */
+export interface ClusterPorts
+  extends Pick<ClusterView, "hasOtherValues" | "isReady" | "outcomeOf" | "healthOf" | "failureOf"> {
+  readonly engine: Pick<Engine, "health" | "isBusy" | "objects">;
+  readonly rowOf: (key: string) => ObjectRow | undefined;
+  /** For a plan: why the dry runs of objects were refused, by key. */
+  readonly refusals: ReadonlyMap<string, string>;
+  /** Whether the state has the object under another key too. */
+  readonly isSuperseded: (key: string) => boolean;
+}
+
+/** The uid of an object that is assumed to exist, because the engine has not listed its kind yet. */
+const UNKNOWN = "unknown";
+
+/** The view at this moment. While something is not known, it gives the answer that makes the core wait. */
+export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView, "jobs" | "apis"> {
+  const { engine, rowOf, isSuperseded } = ports;
+  let taken: ReadonlyMap<string, string> | undefined;
+  return {
+    uidOf: (key) =>
+      rowOf(key)?.live?.uid ?? (engine.health.isSynced || !state.inventory.has(key) ? undefined : UNKNOWN),
+    isManaged(key) {
+      const { live, desired } = rowOf(key) ?? {};
+      if (desired !== undefined) return !isSuperseded(key);
+      // A create that is in flight may yet bring the object into being.
+      return !engine.health.isSynced || engine.isBusy || live !== undefined;
+    },
+    matches: (key, member) => matches(rowOf(key), member),
+    hasOtherValues: ports.hasOtherValues,
+    isReady: ports.isReady,
+    isProven: (key) => rowOf(key)?.live?.isProven === true,
+    isProtected: (key) => rowOf(key)?.live?.isPruneDisabled === true,
+    blockedBy(key) {
+      const addresses = rowOf(key)?.live?.addresses;
+      if (addresses === undefined) return [];
+      taken ??= takenAddresses(ports);
+      return [...taken].flatMap(([other, address]) => (addresses.includes(address) ? other : []));
+    },
+    outcomeOf: ports.outcomeOf,
+    stampOn: (key) => rowOf(key)?.live?.unsaved,
+    labelledAs: (name) => [...engine.objects].flatMap(({ key, live }) => (live?.package === name ? key : [])),
+    healthOf: ports.healthOf,
+    ...(ports.failureOf && { failureOf: ports.failureOf }),
+  };
+}
+
+/** For each Service that the API server rejects for having the address of another one: that address. */
+function takenAddresses({ engine, refusals }: ClusterPorts): ReadonlyMap<string, string> {
+  const failures = [...engine.objects].flatMap(({ key, failure }) =>
+    failure === undefined || failure.isQuick ? [] : [[key, failure.error.message] as const],
+  );
+  return new Map(
+    [...refusals, ...failures].flatMap(([key, message]) => {
+      const address = takenAddress(message);
+      return address === undefined ? [] : [[key, address] as const];
+    }),
+  );
+}
+
+/** Drift does not count, because it is reverted at once. A finished Job is in sync even if it is gone. */
+function matches(row: ObjectRow | undefined, { digest }: Member): boolean {
+  if (row?.live?.applied === digest) return row.live.terminating === undefined || row.decision.kind === "converged";
+  return row?.desired?.digest === digest && row.decision.kind === "converged";
+}

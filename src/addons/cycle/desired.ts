@@ -1,0 +1,160 @@
+// Builds the engine's input from the state. Pure.
+import type { ChartRelease, Declared, DesiredInput } from "../../engine/index.ts";
+import { addonOf, type ManifestObject, ownedBy } from "../../manifest/index.ts";
+import { digestOf, type KubeObject, parseJson, stringifyJson, UNSAVED_ANNOTATION } from "../../object/index.ts";
+import { isFromCrds, missingNamespaces } from "../../source/index.ts";
+import {
+  type Addon,
+  activeOf,
+  isEmptied,
+  type Member,
+  memberOf,
+  mustAccept,
+  type Named,
+  pinOf,
+  renderOf,
+  type Situation,
+  stampOf,
+  wantedOf,
+} from "../decide/index.ts";
+import { treatmentOfObject } from "../desired/labels.ts";
+import type { SetView } from "./view.ts";
+
+/** What the engine's input depends on, apart from the view. */
+export interface DesiredFacts {
+  /** See `unsavedMembers`. */
+  readonly unsaved: ReadonlyMap<string, Member | undefined>;
+  /** The keys of new webhook configurations that wait. */
+  readonly withheld: ReadonlySet<string>;
+}
+
+type View = Pick<SetView, "situation" | "offered" | "manifestOf" | "isLoaded">;
+
+/** The objects to reconcile, by their keys in the state. A later entry replaces an earlier one. */
+export function declaredOf(view: View, facts: DesiredFacts): Map<string, Declared> {
+  const { situation, offered } = view;
+  // Nothing is written before the first accept. The engine can compare the files with the cluster meanwhile.
+  const isNew = situation.state.generation === 0 && view.isLoaded && mustAccept(situation);
+  const early = isEmptied(situation)
+    ? []
+    : [...situation.state.addons].flatMap(([name, addon]) => earlyMembers(situation, { name, addon }));
+  // Every leader sees a pin, so only the objects of new files need a stamp.
+  const marked = (manifest: ManifestObject): ManifestObject =>
+    mustAccept(situation) ? stamped(manifest, stampOf(situation)) : manifest;
+  const entries = (
+    members: Iterable<readonly [string, Member | undefined]>,
+    mark = (manifest: ManifestObject) => manifest,
+  ) =>
+    [...members].flatMap(([key, member]) => {
+      const manifest = view.manifestOf(member);
+      return manifest === undefined ? [] : [[key, declare(mark(manifest))] as const];
+    });
+  return new Map([
+    ...(isNew ? [...offered.objects] : []).map(([key, { manifest }]) => [key, declare(manifest)] as const),
+    ...ofInventory(view, facts),
+    ...entries(early),
+    ...entries(facts.unsaved, marked),
+  ]);
+}
+
+function* ofInventory(
+  { situation, offered, manifestOf }: View,
+  { withheld, unsaved }: DesiredFacts,
+): Iterable<readonly [string, Declared]> {
+  const isSourceGone = isEmptied(situation);
+  for (const [key, item] of situation.state.inventory) {
+    const member = memberOf(item);
+    const manifest =
+      member?.isUnread === true || withheld.has(key) || unsaved.has(key) ? undefined : manifestOf(member);
+    if (manifest === undefined || (isSourceGone && pinOf(situation, item.addon) === undefined)) continue;
+    const replaces = offered.objects.get(key)?.manifest;
+    yield [key, declare(ownedBy(manifest, item.addon), isRolledBack(situation, item.addon) ? { replaces } : undefined)];
+  }
+}
+
+/** The objects of a single file. It is only a part of the set, so it is applied beside the state. Rollbacks still hold. */
+export function declaredInPart({ situation, offered, manifestOf }: View): Map<string, Declared> {
+  const declared = new Map<string, Declared>();
+  for (const [key, { manifest }] of offered.objects) {
+    const item = situation.state.inventory.get(key);
+    const name = item?.addon ?? addonOf(manifest);
+    const used =
+      isRolledBack(situation, name) || situation.requests.invalid.has(name) ? manifestOf(memberOf(item)) : manifest;
+    if (used !== undefined) declared.set(key, declare(used === manifest ? used : ownedBy(used, name)));
+  }
+  return declared;
+}
+
+function isRolledBack(situation: Situation, name: string): boolean {
+  return (
+    pinOf(situation, name) !== undefined || situation.state.addons.get(name)?.history.at(-1)?.automatic !== undefined
+  );
+}
+
+function declare(manifest: ManifestObject, restored?: Declared["restored"]): Declared {
+  const treatment = treatmentOfObject(manifest);
+  return { manifest, mode: treatment.kind === "declared" ? treatment.mode : "Reconcile", restored };
+}
+
+/** The `crds/` of a render whose pre hooks have begun. Those hooks need them, as under Helm. */
+function earlyMembers(situation: Situation, subject: Named): readonly (readonly [string, Member])[] {
+  const { name, addon } = subject;
+  if (!hasBegunHooks(addon) || pinOf(situation, name) !== undefined) return [];
+  const version = wantedOf(situation, subject);
+  if (version?.render !== addon.next) return [];
+  const isOwn = (key: string): boolean => (situation.state.inventory.get(key)?.addon ?? name) === name;
+  return [...(version?.manifests.members ?? [])].filter(
+    ([key, { file }]) => isFromCrds({ origin: { file } }) && isOwn(key),
+  );
+}
+
+function hasBegunHooks({ next, attempt }: Addon): boolean {
+  return next !== undefined && attempt?.render === next;
+}
+
+function stamped(manifest: ManifestObject, stamp: string): ManifestObject {
+  const withStamp = (text: string): string => {
+    const tree = parseJson(text) as KubeObject;
+    const annotations = { ...tree.metadata.annotations, [UNSAVED_ANNOTATION]: stamp };
+    return stringifyJson({ ...tree, metadata: { ...tree.metadata, annotations } });
+  };
+  return {
+    ...manifest,
+    body: withStamp(manifest.body),
+    ...(manifest.initial && { initial: withStamp(manifest.initial) }),
+  };
+}
+
+/** The Namespaces of the packages that run or have begun their hooks, unless a manifest declares them. */
+export function namespacesOf(view: View, declared: Iterable<Declared>): readonly ManifestObject[] {
+  if (isEmptied(view.situation)) return [];
+  const packages = [...view.situation.state.addons.values()].flatMap((addon) => {
+    const [active, { folder = "" }] = [activeOf(addon), addon.settings];
+    const all = [
+      active.render === undefined ? undefined : active,
+      hasBegunHooks(addon) ? renderOf(addon, addon.next) : undefined,
+    ];
+    return all.flatMap((each) => {
+      const first = view.manifestOf(each?.manifests.members.values().next().value);
+      return first === undefined ? [] : { folder, objects: [first] };
+    });
+  });
+  if (packages.length === 0) return [];
+  return missingNamespaces(
+    packages,
+    Array.from(declared, ({ manifest }) => manifest),
+  );
+}
+
+/** Identifies each package's installation or upgrade. The engine runs a finished Job again if that changes. */
+export function releasesOf({ state }: Situation): NonNullable<DesiredInput["releases"]> {
+  const releases = new Map<string, ChartRelease>();
+  for (const [name, addon] of state.addons) {
+    const details = renderOf(addon, activeOf(addon).render)?.details;
+    if (details?.id === undefined) continue;
+    // Live Jobs carry this id, so it must be computed as in earlier releases.
+    const id = digestOf([details.id, digestOf(["input", details.merged ?? details.input])]).slice(-16);
+    releases.set(name, { id, succeededJobs: details.succeededJobs });
+  }
+  return releases;
+}

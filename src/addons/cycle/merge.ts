@@ -1,0 +1,105 @@
+import { KeelsonError } from "../../errors/index.ts";
+import type { ManifestObject } from "../../manifest/index.ts";
+import { AFTER_ANNOTATION } from "../../object/index.ts";
+import { isFromCrds } from "../../source/index.ts";
+import {
+  type Manifests,
+  type Member,
+  manifestsOf,
+  NO_OVERRIDES,
+  type Render,
+  type Situation,
+} from "../decide/index.ts";
+import { isDeclared } from "../desired/labels.ts";
+import { loadOverrides } from "../desired/pipeline.ts";
+import { namesIn } from "../desired/rules.ts";
+import type { mergeStored, StoredText } from "../overrides/index.ts";
+import { type Bodies, memberFor } from "../store/index.ts";
+import { withCurrentPasswords } from "./current-passwords.ts";
+
+type Settings = Parameters<Situation["merge"]>[2];
+type Merge = (objects: readonly ManifestObject[]) => ReturnType<typeof mergeStored>;
+
+/** The dependencies of a {@link Merger}. */
+export interface MergerPorts {
+  readonly bodies: Bodies;
+  readonly defaultNamespace: string;
+  /** The id of the set's ApplySet, if it is one. */
+  readonly applySet?: string | undefined;
+  /** Gives a render's objects their package's mode and folder. */
+  readonly inSettings: (
+    objects: readonly ManifestObject[],
+    render: Render,
+    settings: Settings,
+  ) => readonly ManifestObject[];
+}
+
+/** Turns a render into the objects of a version. */
+export class Merger {
+  readonly #ports: MergerPorts;
+  readonly #overrides: Map<string, Merge> = new Map();
+  readonly #results: WeakMap<Manifests, Map<string, Manifests>> = new WeakMap();
+
+  constructor(ports: MergerPorts) {
+    this.#ports = ports;
+  }
+
+  /** Makes overrides available: those of the files, and the stored ones with these digests. Frees all others. */
+  async use(own: StoredText | undefined, stored: Iterable<string>, signal: AbortSignal): Promise<void> {
+    const { bodies, defaultNamespace } = this.#ports;
+    if (own !== undefined) bodies.addText(own.digest, own.text);
+    const digests = new Set([...stored, own?.digest ?? NO_OVERRIDES]);
+    for (const digest of this.#overrides.keys()) if (!digests.has(digest)) this.#overrides.delete(digest);
+    for (const digest of digests) {
+      if (digest === NO_OVERRIDES || this.#overrides.has(digest)) continue;
+      const [{ mergeStored, parseStored }] = await Promise.all([loadOverrides(), bodies.loadKeys([digest], signal)]);
+      const overrides = digest === own?.digest ? own.overrides : parseStored(bodies.getText(digest) ?? "[]");
+      this.#overrides.set(digest, (objects) => mergeStored(objects, overrides, defaultNamespace));
+    }
+  }
+
+  /** See `Situation.merge`. The render's manifests and the overrides must be loaded. */
+  readonly merge: Situation["merge"] = (render, overrides, settings) => {
+    const key = `${overrides} ${settings.mode} ${settings.folder}`;
+    const known = this.#results.get(render.manifests) ?? new Map<string, Manifests>();
+    const result = known.get(key) ?? this.#merge(render, overrides, settings);
+    if (!known.has(key)) this.#results.set(render.manifests, new Map([...[...known].slice(-1), [key, result]]));
+    return result;
+  };
+
+  /** See `Situation.withPasswords`. */
+  readonly withPasswords: NonNullable<Situation["withPasswords"]> = (addon, version, isRollback) =>
+    withCurrentPasswords(version, { bodies: this.#ports.bodies, addon, isRollback });
+
+  /** The results that {@link merge} keeps for a render. Their manifests must stay in memory. */
+  resultsOf({ manifests }: Render): Iterable<Manifests> {
+    return this.#results.get(manifests)?.values() ?? [];
+  }
+
+  #merge(render: Render, overrides: string, settings: Settings): Manifests {
+    const { bodies, applySet, inSettings } = this.#ports;
+    const [members, merge] = [[...render.manifests.members], this.#overrides.get(overrides)];
+    const own = members.flatMap(([, member]) => bodies.get(member) ?? []);
+    if (own.length < members.length || (merge === undefined && overrides !== NO_OVERRIDES))
+      throw new KeelsonError("Internal", `render ${render.id} was merged before it was loaded`);
+    const objects = inSettings(own, render, settings);
+    const { results, applied } = merge?.(objects) ?? { results: objects.map((manifest) => ({ manifest })) };
+    const merged = members.flatMap(([key, member], at): (readonly [string, Member])[] => {
+      const result: { manifest: ManifestObject; error?: string } | undefined = results[at];
+      if (result === undefined || !isDeclared(result.manifest, applySet)) return [];
+      bodies.add([result.manifest]);
+      return [[key, memberOf(result, member)]];
+    });
+    return { ...manifestsOf(merged), overridden: applied };
+  }
+}
+
+function memberOf({ manifest, error }: { manifest: ManifestObject; error?: string }, rendered: Member): Member {
+  const [{ isGenerated, values, inheritedFrom }, after] = [rendered, manifest.annotations[AFTER_ANNOTATION]];
+  return memberFor(manifest, {
+    ...(isGenerated && { isGenerated, values, inheritedFrom }),
+    ...(after !== undefined && { after: namesIn(after) }),
+    ...(manifest.package?.isChart && isFromCrds(manifest) && { isYielding: true }),
+    ...(error !== undefined && { error }),
+  });
+}

@@ -1,0 +1,202 @@
+import type { Clock } from "../../async/index.ts";
+import type { DesiredSet, Engine } from "../../engine/index.ts";
+import { haveSameItems } from "../../object/index.ts";
+import { matchingAddons } from "../config-maps/addon.ts";
+import type { Control } from "../config-maps/control.ts";
+import type { ClusterView, Files, NodeEntry, Requests, Situation, State } from "../decide/index.ts";
+import type { AddonSnapshot } from "../desired/pipeline.ts";
+import type { NodeEntries } from "../store/nodes.ts";
+import { areAlike } from "./alike.ts";
+import { type ClusterPorts, clusterView } from "./cluster-view.ts";
+import type { EngineFeed } from "./engine-feed.ts";
+import { FilesBuilder, type FilesPorts, type PackageOffer } from "./files.ts";
+import type { StateKeeper } from "./keeper.ts";
+import type { Merger } from "./merge.ts";
+import { awaitsUnpause } from "./paused-change.ts";
+
+/** What the other parts contribute to a `Situation`. They are built after the view, and read it in turn. */
+export interface Contributors {
+  readonly engine: Pick<Engine, "health" | "isBusy" | "objects" | "object">;
+  readonly feed: Pick<EngineFeed, "state" | "rowOf" | "keyOf">;
+  readonly packages: Pick<ClusterView, "jobs" | "apis" | "hasOtherValues"> & {
+    readonly offers: ReadonlyMap<string, PackageOffer>;
+    isComplete(name: string): boolean;
+    isWrittenOrStuck(key: string): boolean;
+  };
+  readonly health: Required<Pick<ClusterPorts, "healthOf" | "failureOf" | "isReady">>;
+  readonly removals: Pick<Requests, "confirmed"> & Pick<ClusterView, "outcomeOf"> & { readonly isEmptyMeant: boolean };
+}
+
+/** The dependencies of a {@link SituationBuilder}. */
+export interface SituationPorts extends FilesPorts {
+  readonly keeper: StateKeeper;
+  readonly merger: Merger;
+  readonly nodes: NodeEntries | undefined;
+  readonly clock: Clock;
+  readonly parts: () => Contributors;
+  readonly limitsOf: (state: State) => Situation["limits"];
+  /** `--prune-settle`. */
+  readonly settleMs: number;
+  /** True for a command, which waits for the files to stop changing only if something is to be deleted. */
+  readonly isSinglePass: boolean;
+}
+
+/** What the loop has told the view. Times are monotonic milliseconds. */
+export interface Given {
+  readonly source: AddonSnapshot | undefined;
+  readonly offered: DesiredSet;
+  readonly control: Control;
+  /** When this process last began a revision. */
+  readonly revisedAt: number;
+  /** See `Leader.distrustsUpTo`. */
+  readonly distrust: { readonly upTo: number; readonly until: number };
+  /** For a preview: the objects whose dry run was refused, and the entry that this node would write. */
+  readonly refusals: ReadonlyMap<string, string>;
+  readonly assumed?: NodeEntry;
+}
+
+/** How long a revision waits for the renders of its change. */
+const REVISION_OPEN_MS = 5_000;
+const NOTHING: ReadonlySet<string> = new Set();
+const NO_NODES: ReadonlyMap<string, NodeEntry> = new Map();
+
+/** Assembles a `Situation` from the state, the files and the other parts. */
+export class SituationBuilder {
+  readonly #ports: SituationPorts;
+  readonly #builder: FilesBuilder;
+  #requests: { readonly from: Requests; readonly all: Requests } | undefined;
+  #files: { readonly inputs: readonly unknown[]; readonly files: Files | undefined } | undefined;
+  /** When the content of the files last changed, in monotonic milliseconds. Values in the cluster count too. */
+  #editedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(ports: SituationPorts) {
+    this.#ports = ports;
+    this.#builder = new FilesBuilder(ports);
+  }
+
+  /** The time until which the files count as changing, in monotonic milliseconds. */
+  settlesAt({ source }: Given): number {
+    return Math.max(source?.snapshot.lastChange?.at ?? -Infinity, this.#editedAt) + this.#ports.settleMs;
+  }
+
+  /** The situation at this moment. */
+  build(given: Given, requested: Requests): Situation {
+    const { keeper, merger, clock, bodies, limitsOf, parts } = this.#ports;
+    const { packages, removals } = parts();
+    const { state } = keeper;
+    const files = this.#currentFiles(given);
+    let names: ReadonlySet<string> | undefined;
+    return {
+      state,
+      requests: this.#requestsFrom(requested),
+      cluster: this.#cluster(given, requested),
+      leader: {
+        ...this.#entries(given),
+        files:
+          files?.addons.size === 0 && files.isMissing !== true && removals.isEmptyMeant
+            ? { ...files, isEmptyMeant: true }
+            : files,
+        isSettled: this.#isSettled(given),
+        isComplete: (name) => packages.isComplete(name),
+        isRevisionOpen: clock.monotonic() - given.revisedAt < REVISION_OPEN_MS,
+        distrustsUpTo: clock.monotonic() < given.distrust.until ? given.distrust.upTo : undefined,
+        cannotStore: (keeper.readError ?? keeper.writeError) !== undefined,
+        hasNoStore: keeper.isUnstored,
+      },
+      merge: merger.merge,
+      withPasswords: merger.withPasswords,
+      areAlike: (a, b) => areAlike(bodies.get(a), bodies.get(b)),
+      nameOf(text) {
+        names ??= new Set([...state.addons].flatMap(([name, { source }]) => (source === undefined ? [] : name)));
+        const [name = text, ...others] = matchingAddons(text, names);
+        return others.length === 0 ? name : text;
+      },
+      limits: limitsOf(state),
+    };
+  }
+
+  /** A plan shows what happens once the pauses have ended. The engine still knows them, and lists those steps as paused. */
+  #requestsFrom(requested: Requests): Requests {
+    const { keeper, parts } = this.#ports;
+    const unpaused = keeper.isPreview && { pausedAddons: NOTHING, pausedFiles: NOTHING, pausedObjects: NOTHING };
+    if (this.#requests?.from !== requested)
+      this.#requests = { from: requested, all: { ...requested, ...unpaused, confirmed: parts().removals.confirmed } };
+    return this.#requests.all;
+  }
+
+  #currentFiles({ source, offered }: Given): Files | undefined {
+    const { state } = this.#ports.keeper;
+    if (source === undefined) return undefined;
+    const { offers } = this.#ports.parts().packages;
+    const inputs = [source, state.generation, state.digest, ...offers.values()];
+    if (this.#files !== undefined && haveSameItems(inputs, this.#files.inputs)) return this.#files.files;
+    const [before, files] = [this.#files?.files, this.#builder.build({ source, offered, packages: offers }, state)];
+    const hasOtherValues = files !== undefined && before?.digest === files.digest && before.content !== files.content;
+    if (hasOtherValues && !this.#ports.isSinglePass) this.#editedAt = this.#ports.clock.monotonic();
+    this.#files = { inputs, files };
+    return files;
+  }
+
+  #entries(given: Given): Pick<Situation["leader"], "node" | "nodes"> {
+    const { nodes, keeper } = this.#ports;
+    const node = keeper.isUnstored ? undefined : nodes?.node;
+    if (nodes === undefined || node === undefined) return { node, nodes: NO_NODES };
+    const assumed = keeper.isPreview ? given.assumed : undefined;
+    return { node, nodes: assumed === undefined ? nodes.entries : new Map([...nodes.entries, [node, assumed]]) };
+  }
+
+  #isSettled(given: Given): boolean {
+    const { keeper, clock, isSinglePass } = this.#ports;
+    if (this.settlesAt(given) <= clock.monotonic() && !given.source?.snapshot.unsettled.size) return true;
+    // The state is the only evidence of a removal, so the files must have been accepted and their versions chosen.
+    const { inventory, content, addons } = keeper.state;
+    if (!isSinglePass || content !== this.#files?.files?.content) return false;
+    const mayRemove = [...addons.values()].some(
+      ({ firstEdit, history, settings }) =>
+        firstEdit !== undefined && history.length > 0 && settings.after.length === 0,
+    );
+    return !mayRemove && ![...inventory.values()].some(({ removal }) => removal !== undefined);
+  }
+
+  #cluster({ refusals }: Given, requested: Requests): ClusterView {
+    const { state } = this.#ports.keeper;
+    const { feed, engine, packages, health, removals } = this.#ports.parts();
+    let jobs: ClusterView["jobs"] | undefined;
+    const live: ClusterView = {
+      ...clusterView(state, {
+        engine,
+        rowOf: (key) => feed.rowOf(key),
+        refusals,
+        isSuperseded: (key) => feed.rowOf(key)?.key !== key && state.inventory.has(feed.rowOf(key)?.key ?? ""),
+        hasOtherValues: (key, member) => packages.hasOtherValues(key, member),
+        isReady: (key) => health.isReady(key),
+        outcomeOf: (key) => removals.outcomeOf(key),
+        healthOf: (name, revision) => health.healthOf(name, revision),
+        failureOf: (name) => health.failureOf(name),
+      }),
+      get jobs() {
+        // Finding them takes a pass over all packages, and the core asks for each add-on.
+        jobs ??= packages.jobs;
+        return jobs;
+      },
+      get apis() {
+        return packages.apis;
+      },
+    };
+    // An update can activate two versions in a row. The engine has then not seen the objects of the first.
+    const awaitsWrite = (key: string): boolean =>
+      !state.inventory.has(key) ||
+      feed.state !== this.#ports.keeper.state ||
+      !engine.health.isSynced ||
+      !packages.isWrittenOrStuck(key);
+    if (!this.#ports.keeper.isPreview) return Object.assign(live, { awaitsWrite });
+    const real = { requests: requested, state: this.#ports.keeper.stored };
+    return {
+      ...live,
+      willApply: (key) => !refusals.has(key),
+      awaitsUnpause: (name) => awaitsUnpause(real, { cluster: live, state }, name),
+      isReady: () => true,
+      healthOf: () => "healthy",
+    };
+  }
+}

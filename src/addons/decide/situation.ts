@@ -1,0 +1,205 @@
+// The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
+import type { Digest, Uid } from "../../object/index.ts";
+import type {
+  Addon,
+  AddonName,
+  Failure,
+  Hook,
+  Manifests,
+  Member,
+  ObjectKey,
+  Render,
+  Settings,
+  Source,
+  State,
+  Version,
+} from "./state.ts";
+
+/** Everything that a decision may depend on. */
+export interface Situation {
+  readonly state: State;
+  readonly requests: Requests;
+  readonly cluster: ClusterView;
+  readonly leader: Leader;
+  /** Merges the overrides with this digest, and the package's mode and folder, into a render. Deterministic and cached. */
+  readonly merge: (render: Render, overrides: Digest, settings: Pick<Settings, "mode" | "folder">) => Manifests;
+  /** Gives a version of a package with data the passwords of the one that ran last. Deterministic. Default: it keeps its own. */
+  readonly withPasswords?: (addon: Addon, version: Version, isRollback: boolean) => Version;
+  /** Whether two add-ons declare an object alike, although the digests differ. Default: never. */
+  readonly areAlike?: (a: Member, b: Member) => boolean;
+  /** The add-on that a name in `after` means. Default: the name itself. */
+  readonly nameOf?: (text: string) => AddonName;
+  readonly limits: Limits;
+}
+
+/** The content of the control ConfigMap. The leader only reads it. */
+export interface Requests {
+  readonly setPin?: number | undefined;
+  /** They take precedence over `setPin`. */
+  readonly pins: ReadonlyMap<AddonName, number>;
+  readonly pausedAddons: ReadonlySet<AddonName>;
+  readonly pausedFiles: ReadonlySet<string>;
+  readonly pausedObjects: ReadonlySet<ObjectKey>;
+  /** The add-ons that an invalid entry may concern. */
+  readonly invalid: Pick<ReadonlySet<AddonName>, "has">;
+  /** The name and error of that entry. Only reasons carry it. */
+  readonly invalidEntryOf?: (name: AddonName) => string | undefined;
+  /** The author of the pin that applies to an add-on. Only reasons carry it. */
+  readonly noteOfPin?: (name: AddonName) => PinNote | undefined;
+  /** The rejected contents that `keelson resume` has allowed. */
+  readonly allowed: ReadonlySet<Digest>;
+  /** The time of each add-on's last `keelson refresh`. */
+  readonly refresh: ReadonlyMap<AddonName, number>;
+  /** See `confirmationOf`. */
+  readonly confirmed: Pick<ReadonlySet<string>, "has">;
+}
+
+/** Who has pinned a revision, and why. */
+export interface PinNote {
+  readonly by: string;
+  readonly reason: string | undefined;
+}
+
+/** What the leader's watches and timers know about the cluster. No method makes a request. */
+export interface ClusterView {
+  /** Undefined if the object does not exist. */
+  uidOf(key: ObjectKey): Uid | undefined;
+  /** Whether the object exists and has not been orphaned. */
+  isManaged(key: ObjectKey): boolean;
+  /** Whether the object exists, and applying the manifest would not change it. */
+  matches(key: ObjectKey, member: Member): boolean;
+  /** Whether the engine has yet to write an object of an active version, and nothing keeps it from that. Default: no. */
+  awaitsWrite?(key: ObjectKey): boolean;
+  /** For a plan: whether to assume that the object will be applied. Default: no. */
+  willApply?(key: ObjectKey): boolean;
+  /** For a plan, which assumes that all pauses have ended: whether a pause holds the add-on's active version. Default: no. */
+  awaitsUnpause?(name: AddonName): boolean;
+  /** Whether applying the manifest would replace a generated value of the live object. True if that is not known yet. */
+  hasOtherValues(key: ObjectKey, member: Member): boolean;
+  isReady(key: ObjectKey): boolean;
+  /** Whether this set has applied the live object, and not another addon manager. */
+  isProven(key: ObjectKey): boolean;
+  /** Whether the live object has a mark that forbids its deletion. */
+  isProtected(key: ObjectKey): boolean;
+  /** The objects that the API server rejects because this one has their address, such as a Service's cluster IP. */
+  blockedBy(key: ObjectKey): readonly ObjectKey[];
+  /** What the prune rules about the cluster last found for an object of a removed package. */
+  outcomeOf(key: ObjectKey): Outcome;
+  /** The stamp of an object that was last written while the state could not be: see `unsavedMembers`. */
+  stampOn(key: ObjectKey): string | undefined;
+  /** The objects that have a package's label. */
+  labelledAs(name: AddonName): Iterable<ObjectKey>;
+  /** The hook Job of each add-on, also of one that the state does not know. */
+  readonly jobs: ReadonlyMap<AddonName, HookJob>;
+  /**
+   * The verdict of the timers and Pod rules on the version that became active in this revision.
+   * - `revoked`: it was healthy, but has broken soon afterwards.
+   * - `lapsed`: no earlier version is worth returning to any more.
+   */
+  healthOf(name: AddonName, revision: number): "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
+  /** Why that version has failed. */
+  failureOf?(name: AddonName): Failure | undefined;
+  /** The digest of the served APIs. */
+  readonly apis: Digest;
+}
+
+/** `due`: only the core's own waits delay the deletion. `stays`: a rule keeps the object. `pending`: neither is known. */
+export type Outcome = "due" | "stays" | "pending";
+
+/** A hook that exists in the cluster. `retry`: it has failed, and its back-off has ended. */
+export interface HookJob extends Hook {
+  readonly status: "running" | "succeeded" | "failed" | "retry";
+}
+
+/** The leader's own files and timers. */
+export interface Leader {
+  /** Undefined if the source is unavailable, or is a cached artifact that its server has not just confirmed. */
+  readonly files: Files | undefined;
+  /** The key of its entry in `nodes`. Undefined if it has none, as without leader election. */
+  readonly node: string | undefined;
+  readonly nodes: ReadonlyMap<string, NodeEntry>;
+  /** The files have not changed for `--prune-settle`. */
+  readonly isSettled: boolean;
+  /** Whether a package's files can be rendered, because they are not being copied. */
+  isComplete(name: AddonName): boolean;
+  /** This leader began the newest revision less than five seconds ago. */
+  readonly isRevisionOpen: boolean;
+  /**
+   * Set for a new leader's first ten seconds, because it may have started in the middle of a copy. The removals up to this
+   * generation wait.
+   */
+  readonly distrustsUpTo?: number | undefined;
+  /** Its last attempt to read or write the state has failed. The state may then have unsaved decisions: see `goneBack`. */
+  readonly cannotStore?: boolean | undefined;
+  /** The set may not use Secrets, so its inventory begins empty with each leader. */
+  readonly hasNoStore?: boolean | undefined;
+}
+
+/** One reading of the source. */
+export interface Files {
+  /** It is equal on all nodes that have the same files. */
+  readonly digest: Digest;
+  /** See the same fields of `State`. */
+  readonly content?: Digest | undefined;
+  readonly source?: string | undefined;
+  readonly mounts?: readonly string[] | undefined;
+  readonly suspects?: readonly string[] | undefined;
+  readonly exclusion?: string | undefined;
+  /** The directory does not exist. It is never accepted. */
+  readonly isMissing?: boolean | undefined;
+  /** Not one object can be read. If only errors hide them, it is accepted, but counts as having been empty. */
+  readonly declaresNothing?: boolean | undefined;
+  /** Accept it even if it has no add-on, because an override has disabled the last one or a user has confirmed that. */
+  readonly isEmptyMeant?: boolean | undefined;
+  /** For a plain add-on with an error, `plain` has its readable objects. */
+  readonly addons: ReadonlyMap<AddonName, { readonly source: Source; readonly settings: Settings }>;
+}
+
+/** What a daemon reports about its own files. */
+export interface NodeEntry {
+  readonly digest: Digest;
+  /** The last generation that its files matched. */
+  readonly generation: number;
+}
+
+/** Retention: the number of the set's revisions, and of each add-on's versions beyond them. */
+export interface Limits {
+  readonly revisions: number;
+  readonly versions: number;
+}
+
+/** An add-on's record with its name. */
+export interface Named {
+  readonly name: AddonName;
+  readonly addon: Addon;
+}
+
+/** The record of an add-on. */
+export function named({ addons }: State, name: AddonName | undefined): Named | undefined {
+  const addon = name === undefined ? undefined : addons.get(name);
+  return name === undefined || addon === undefined ? undefined : { name, addon };
+}
+
+/** The revision to which a user has pinned an add-on. */
+export function pinOf({ requests }: Pick<Situation, "requests">, name: AddonName): number | undefined {
+  return requests.pins.get(name) ?? requests.setPin;
+}
+
+/** Whether the add-on's active version must not change, because it is paused or a request for it is invalid. */
+export function isFrozen({ requests }: Situation, name: AddonName): boolean {
+  return requests.pausedAddons.has(name) || requests.invalid.has(name);
+}
+
+/** Whether the object is paused by itself, or through the file of a manifest. */
+export function isObjectPaused(
+  { requests }: Pick<Situation, "requests">,
+  key: ObjectKey,
+  member: Member | undefined,
+): boolean {
+  return requests.pausedObjects.has(key) || (member !== undefined && requests.pausedFiles.has(member.file));
+}
+
+/** Whether the object exists. */
+export function exists({ cluster }: Situation, key: ObjectKey): boolean {
+  return cluster.uidOf(key) !== undefined;
+}

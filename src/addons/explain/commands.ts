@@ -1,0 +1,67 @@
+// The commands that lead on. They are data until a reader prints them with its own directory and flags. Pure.
+import { shellQuote } from "../../log/index.ts";
+import type { PinFacts } from "../decide/index.ts";
+
+/** A command to suggest. */
+export interface NextCommand {
+  /** Such as `To see why`. */
+  readonly purpose: string;
+  /** The arguments of `keelson`. In `plan DIR`, `DIR` stands for the source. */
+  readonly args: readonly string[];
+}
+
+/** What only the reader of a command knows. */
+export interface Reader {
+  /** The source, if the reader can edit it under this path. */
+  readonly directory?: string | undefined;
+  /** The `--overrides` of the leader. Without them, a plan would propose to undo the overrides. */
+  readonly overrides?: readonly string[];
+  readonly set?: string;
+}
+
+const DIR = "DIR";
+
+/** The command as a line for a POSIX shell. */
+export function commandLine({ args }: NextCommand, { directory = DIR, overrides = [], set = "" }: Reader = {}): string {
+  const [verb, first, ...rest] = args;
+  const words =
+    verb === "plan" && first === DIR
+      ? [verb, directory, ...rest, ...overrides.flatMap((path) => ["--overrides", path])]
+      : args;
+  return ["keelson", ...words, ...(set === "" ? [] : ["--set", set])].map(shellQuote).join(" ");
+}
+
+/** Without an add-on, it checks the whole set. */
+export function checkFix(addon?: string): NextCommand {
+  return { purpose: "To check a fix", args: addon === undefined ? ["plan", DIR] : ["plan", DIR, addon] };
+}
+
+/** Repeats a failed render, hook or write. */
+export function retry(addon: string): NextCommand {
+  return { purpose: "To retry as it is", args: ["retry", addon] };
+}
+
+/** Shows the add-on that another one waits for. */
+export function seeWhy(addon: string): NextCommand {
+  return { purpose: "To see why", args: ["status", addon] };
+}
+
+/** Lists an add-on's revisions. */
+export function seeVersions(addon: string): NextCommand {
+  return { purpose: "To see its versions", args: ["history", addon] };
+}
+
+/** Ends a pin. */
+export function resume({ addon }: Pick<PinFacts, "addon">): NextCommand {
+  return { purpose: "To end the rollback", args: addon === undefined ? ["resume"] : ["resume", addon] };
+}
+
+/** Ends the pause of an add-on. */
+export function unpause(addon: string): NextCommand {
+  return { purpose: "To end the pause", args: ["unpause", addon] };
+}
+
+/** Returns to the previous version without waiting for the automatic rollback. */
+export function rollBack(addon: string): NextCommand {
+  return { purpose: "To roll back now", args: ["rollback", addon] };
+}

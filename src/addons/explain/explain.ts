@@ -1,0 +1,180 @@
+// The words for each reason. Pure.
+import { describeRef, parseRefKey } from "../../object/index.ts";
+import { describeRollback } from "../config-maps/control.ts";
+import type { PinFacts, Reason } from "../decide/index.ts";
+import { checkFix, commandLine, resume, retry, seeVersions, seeWhy, unpause } from "./commands.ts";
+import type { Explanation, Observation, Subject } from "./explanation.ts";
+
+type Cause = Reason | Observation;
+type Of<K extends Cause["kind"]> = Extract<Cause, { readonly kind: K }>;
+
+const CONTROL_ERROR = "A pin or control entry cannot be applied, so the active version stays";
+const OUTDATED_FILES = "This node has older files than the cluster";
+
+/** The type checker rejects a reason that has no row here. */
+const EXPLANATIONS: { readonly [K in Cause["kind"]]: (reason: Of<K>, subject: Subject) => Explanation } = {
+  "invalid-request": ({ entry = "is invalid" }) => ({
+    stage: "control-error",
+    title: CONTROL_ERROR,
+    detail: `the control entry ${entry}; the active version stays until you correct it or run keelson resume`,
+    clause: "waiting for a fix of an invalid control entry: correct it, or run keelson resume",
+    ends: "by-user",
+    next: [{ purpose: "To remove invalid pins", args: ["resume"] }],
+    isReportedElsewhere: true,
+  }),
+  paused,
+  pinned: ({ pin }, { name }) => ({
+    stage: "pinned",
+    title: `It is pinned to revision ${pin.revision}`,
+    detail: `pinned: ${describePin(pin)}`,
+    clause: rolledBackTo(pin, ""),
+    ends: "by-user",
+    next: [seeVersions(name), resume(pin)],
+    revision: pin.revision,
+    isReportedElsewhere: true,
+  }),
+  "pin-expired": (reason, { name }) => ({
+    ...unusablePin(reason, name),
+    clause: rolledBackTo(reason.pin, ", which is not stored"),
+  }),
+  "pin-refused": (reason, { name }) => ({
+    ...unusablePin(reason, name),
+    clause: rolledBackTo(reason.pin, ", which would replace a generated value"),
+  }),
+  error: ({ error }, { name }) => ({ ...failed("A file is invalid", error), next: [checkFix(name)] }),
+  rejected: ({ revision }, { name }) => ({
+    stage: "rolled-back",
+    title: "The upgrade was rolled back",
+    detail: `rolled back to revision ${revision}: fix its files or overrides, or retry without automatic rollback: ${commandLine(resume({ addon: name }))}`,
+    clause: `rolled back automatically: fix its files or overrides, or run ${commandLine(resume({ addon: name }))}`,
+    ends: "by-user",
+    next: [seeVersions(name)],
+    revision,
+    isReportedElsewhere: true,
+  }),
+  dependency,
+  conflict,
+  lagging: () => ({
+    ...routine("rendering", OUTDATED_FILES),
+    detail: "waiting for a leader that has its newest files",
+    ends: "by-user",
+  }),
+  rendering: (_, { progress }) => ({
+    ...routine("rendering", "It is being rendered"),
+    detail: progress,
+    clause: progress ?? "being rendered",
+  }),
+  "taking-over": (_, { progress }) => ({
+    ...routine("taking-over", "Its objects still belong to another manager"),
+    detail: progress,
+    clause: progress ?? "being taken over",
+  }),
+  hooks: (_, { progress }) => ({
+    ...routine("hooks", "Its hooks are running"),
+    detail: progress ?? "waiting for its hooks",
+    clause: progress ?? "running its hooks",
+    ends: "by-itself",
+  }),
+  unmanaged: () => ({ ...routine("unmanaged", "It is unmanaged"), detail: "unmanaged: you can remove its folder" }),
+  current: (_, { progress }) => ({ ...routine("current", "It follows its files"), detail: progress }),
+
+  "step-failed": ({ error, isChart }, { name }) => ({
+    ...failed("The render failed", error),
+    next: isChart ? [checkFix(name), retry(name)] : [checkFix(name)],
+  }),
+  "damaged-state": ({ error }) => ({
+    ...failed("A part of the stored state is lost", `it waits, because ${error}`),
+    next: [{ purpose: "To check the state", args: ["fsck"] }],
+  }),
+  "outdated-files": ({ lag }) => ({ ...routine("lagging", OUTDATED_FILES), detail: lag, ends: "by-user" }),
+  orphaning: () => ({
+    ...routine("orphaning", "Its objects are being orphaned"),
+    detail: "waiting until its objects are orphaned: keep its folder, and end any pause",
+  }),
+};
+
+/** Puts a reason into words. */
+export function explain(reason: Reason | Observation, subject: Subject): Explanation {
+  return explainAs(reason.kind, reason, subject);
+}
+
+/** The parameter `K` tells the type checker that a row gets a reason of its own kind. */
+function explainAs<K extends Cause["kind"]>(kind: K, reason: Of<K>, subject: Subject): Explanation {
+  return EXPLANATIONS[kind](reason, subject);
+}
+
+function routine(stage: Explanation["stage"], title: string): Omit<Explanation, "detail"> {
+  return { stage, title, ends: "soon", next: [], isReportedElsewhere: true };
+}
+
+function failed(title: string, detail: string): Omit<Explanation, "next"> {
+  return { stage: "failed", title, detail, ends: "by-user", isReportedElsewhere: true };
+}
+
+function paused({ pin, isPinActive }: Of<"paused">, { name }: Subject): Explanation {
+  const clause = `waiting for the end of its pause: to end it now, run ${commandLine(unpause(name))}`;
+  const pause = {
+    stage: "paused",
+    title: "Its upgrade waits for the end of the pause",
+    detail: clause,
+    clause,
+    ends: "by-user",
+    next: pin === undefined ? [unpause(name)] : [seeVersions(name), resume(pin), unpause(name)],
+    isReportedElsewhere: true,
+  } as const;
+  if (pin === undefined || isPinActive !== true) return pause;
+  return { ...pause, detail: `paused, and pinned: ${describePin(pin)}`, revision: pin.revision };
+}
+
+function unusablePin({ kind, pin }: Of<"pin-expired" | "pin-refused">, name: string): Explanation {
+  const why =
+    kind === "pin-expired"
+      ? `revision ${pin.revision} is not stored`
+      : `it would replace a generated value of ${name}, such as a password, by one that the live object has never had`;
+  return {
+    refusal: why,
+    stage: "control-error",
+    title: CONTROL_ERROR,
+    detail: `revision ${pin.revision} was pinned by ${pin.by}, but cannot be applied: ${why}; the active version stays until you run ${commandLine(resume(pin))}`,
+    ends: "by-user",
+    next: [seeVersions(name), resume(pin)],
+    isReportedElsewhere: true,
+  };
+}
+
+function describePin(pin: PinFacts): string {
+  return describeRollback({ ...pin, at: 0 });
+}
+
+function rolledBackTo(pin: PinFacts, which: string): string {
+  return `rolled back to revision ${pin.revision}${which}: to end that, run ${commandLine(resume(pin))}`;
+}
+
+function dependency({ after }: Of<"dependency">): Explanation {
+  // An invalid annotation adds the empty name, which no add-on has.
+  const names = after.filter((name) => name !== "");
+  return {
+    stage: "waiting",
+    title: "It waits for another add-on",
+    detail: `waiting for ${names.join(", ")}`,
+    clause: "waiting for a dependency",
+    ends: "by-itself",
+    next: names.map(seeWhy),
+    isReportedElsewhere: true,
+  };
+}
+
+function conflict({ key, owner, keptBy }: Of<"conflict">, { name }: Subject): Explanation {
+  const kept = keptBy && explain(keptBy, { name: owner });
+  const why =
+    kept === undefined
+      ? ": declare it in only one add-on, and fix any error in their files"
+      : ` while it is ${kept.clause ?? kept.detail}`;
+  return {
+    stage: "waiting",
+    title: "It waits for another add-on",
+    detail: `waiting for ${describeRef(parseRefKey(key))}, which ${owner} keeps${why}`,
+    ends: "by-user",
+    next: kept?.next ?? [seeWhy(owner), checkFix(name)],
+  };
+}

@@ -1,0 +1,353 @@
+import { formatDuration, withTimeout } from "../../async/index.ts";
+import { equalJson, type KubeObject } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { type Entry, type Failure, isChanging, isInstalled } from "../decide/index.ts";
+import { secretObjects } from "../store/index.ts";
+import { AddonIndex, type AddonWarning, type DesiredRow, rowsOf, type Unready } from "./addon-rows.ts";
+import { CrashWatch } from "./crash-watch.ts";
+import { HealthTimer } from "./health-timer.ts";
+import type { NetworkWatch } from "./network-watch.ts";
+import { countNodes, OutageCheck } from "./outage-check.ts";
+import type { PodReader } from "./pod-reader.ts";
+import type { HealthPorts } from "./ports.ts";
+import { readUnreadyCause } from "./unready-cause.ts";
+import type { UpgradeFacts, UpgradeReport } from "./upgrade-facts.ts";
+import { type Lineage, lastHealthyIn, lastRevisionOf } from "./versions.ts";
+
+/**
+ * What the timers and Pod rules say about an active version.
+ * - `healthy`: it has been ready for long enough.
+ * - `failed`: it is an upgrade that must be rolled back.
+ * - `revoked`: it counted as healthy, but has crashed or broken a network since.
+ * - `lapsed`: no rollback may return to it, or to an earlier version.
+ */
+export type HealthVerdict = "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
+
+/** The dependencies of {@link AutomaticRollback}. */
+export interface AutomaticRollbackPorts
+  extends Pick<HealthPorts, "view" | "engine" | "clock" | "log" | "connection" | "onChange"> {
+  readonly facts: UpgradeFacts;
+  readonly pods: PodReader;
+  readonly network: NetworkWatch;
+  /** Called with the workloads whose Pod templates are about to be rolled back. */
+  readonly onReject: (rows: readonly DesiredRow[]) => void;
+}
+
+/** A verdict that the state does not reflect yet. */
+interface Judgement {
+  readonly revision: number;
+  readonly verdict: HealthVerdict;
+  readonly failure?: Failure;
+}
+
+/** One look at an add-on's active version. */
+interface Observation {
+  readonly addon: string;
+  readonly lineage: Lineage;
+  readonly timer: HealthTimer;
+  readonly unready: Unready | undefined;
+  readonly rows: readonly DesiredRow[];
+}
+
+/** An add-on whose active version differs from its last healthy version, `origin`. */
+type Upgrade = Observation & { readonly origin: Entry };
+
+/**
+ * During an unhealthy upgrade, nodes are polled every `CHECK_SHARE` × the rollback time limit, or every `CHECK_MS` if that
+ * is shorter.
+ */
+const CHECK_SHARE = 0.2;
+const CHECK_MS = 15_000;
+const WITHIN_MS = 10_000;
+const MAX_CAUSE = 600;
+
+/**
+ * Judges active versions: an upgrade fails if it stays unhealthy, or enters a crash loop soon after becoming healthy. A new
+ * leader restarts every timer, because it cannot know whether a cluster outage caused the unhealthy time so far.
+ */
+export class AutomaticRollback {
+  readonly #ports: AutomaticRollbackPorts;
+  readonly #addons: AddonIndex = new AddonIndex(
+    ({ settings, history }) => settings.rollsBack || lastHealthyIn(history) !== undefined,
+  );
+  readonly #crashes: CrashWatch;
+  readonly #outages: OutageCheck;
+  #timers: Map<string, HealthTimer> = new Map();
+  #judgements: Map<string, Judgement> = new Map();
+  #isStabilizing = false;
+  #reports: readonly UpgradeReport[] = [];
+  #warnings: readonly AddonWarning[] = [];
+
+  constructor(ports: AutomaticRollbackPorts) {
+    const { view, network } = ports;
+    this.#ports = ports;
+    this.#crashes = new CrashWatch(ports);
+    this.#outages = new OutageCheck({
+      ...ports,
+      networkOutage: () => network.outage,
+      onOutage: () => this.#crashes.noteOutage(),
+      onLasted: (until) => {
+        for (const [addon, timer] of this.#timers)
+          if (this.#suspensionOf(addon, rowsOf(view, addon)) !== undefined) timer.restart(until);
+      },
+    });
+  }
+
+  /** Whether automatic rollback is or was enabled for any add-on. */
+  get isUsed(): boolean {
+    return this.#addons.of(this.#ports.view.state).size + this.#judgements.size + this.#timers.size > 0;
+  }
+
+  /** Whether a version is about to count as healthy, or another verdict is about to be stored. */
+  get isStabilizing(): boolean {
+    return this.#isStabilizing || this.#judgements.size > 0;
+  }
+
+  /** Whether {@link update} has to be called again even if nothing else happens. */
+  get isDue(): boolean {
+    return this.#timers.size + this.#judgements.size > 0 || this.#crashes.isDue;
+  }
+
+  /** The upgrades that are not known to be healthy yet. */
+  get reports(): readonly UpgradeReport[] {
+    return this.#reports.filter(({ addon }) => this.#ports.facts.isUpgraded(addon));
+  }
+
+  /** Warnings for add-ons whose next upgrade is not fully protected by automatic rollback. */
+  get warnings(): readonly AddonWarning[] {
+    return this.#warnings;
+  }
+
+  /** The verdict on the version that became active in this revision. */
+  healthOf(name: string, revision: number): HealthVerdict {
+    const judgement = this.#judgements.get(name);
+    return judgement?.revision === revision ? judgement.verdict : "unknown";
+  }
+
+  failureOf(name: string): Failure | undefined {
+    return this.#judgements.get(name)?.failure;
+  }
+
+  /** Restarts all timers. */
+  reset(): void {
+    [this.#timers, this.#judgements, this.#isStabilizing] = [new Map(), new Map(), false];
+    this.#outages.reset();
+    this.#crashes.noteOutage();
+  }
+
+  /** Advances the timers, and renews all verdicts. */
+  async update(term: Term): Promise<void> {
+    const { engine, view, facts, network, onChange } = this.#ports;
+    if (!this.isUsed) return;
+    const summary = (): unknown => [this.#reports, this.#warnings, [...this.#judgements], facts.times.state];
+    const [before, isAway] = [summary(), !engine.health.isSynced || this.#outages.isAway];
+    if (isAway || network.outage !== undefined) this.#crashes.noteOutage();
+    if (!engine.health.isSynced) return this.reset();
+    await this.#checkCluster(term);
+    if (!isAway && view.isDeclared) await this.#readPods(term);
+    // Until the engine has the active versions, its rows describe earlier ones.
+    if (!view.isDeclared) return;
+    const upgrades = this.#observeAll();
+    this.#reports = upgrades.map((upgrade) => this.#report(upgrade));
+    if (!equalJson(before, summary())) onChange();
+    for (const upgrade of upgrades) await this.#failIfDue(upgrade, term);
+  }
+
+  /**
+   * Reads the Pods of unready workloads. If a healthy upgrade's Pods are in a crash loop or have broken a node's network, it
+   * gets a timer again.
+   */
+  async #readPods(term: Term): Promise<void> {
+    const { view, facts, pods, clock } = this.#ports;
+    await Promise.all(
+      [...this.#addons.of(view.state).keys()].map((addon) => {
+        const limit = facts.limitOf(addon);
+        const maxAgeMs = this.#timers.has(addon) ? Math.min(CHECK_MS, limit * CHECK_SHARE) : undefined;
+        const suspects = limit === 0 ? [] : facts.suspectsIn(addon, rowsOf(view, addon));
+        return suspects.length === 0 ? undefined : pods.read(suspects, maxAgeMs);
+      }),
+    );
+    for (const { addon, revision, message } of await this.#crashes.crashes()) {
+      const isBlamed = (): boolean =>
+        facts.lineageOf(addon)?.active.revision === revision &&
+        facts.timesOf(addon) !== undefined &&
+        this.#suspensionOf(addon, rowsOf(view, addon)) === undefined;
+      if (isBlamed()) await this.#outages.check(term);
+      if (isBlamed()) this.#timers.set(addon, new HealthTimer(revision, clock.monotonic(), message));
+    }
+  }
+
+  #observeAll(): readonly Upgrade[] {
+    const { view, facts, clock, network } = this.#ports;
+    const [timers, judgements] = [this.#timers, this.#judgements];
+    const [upgrades, warnings]: [Upgrade[], AddonWarning[]] = [[], []];
+    [this.#timers, this.#judgements, this.#isStabilizing] = [new Map(), new Map(), false];
+    facts.times.retain(({ addon, until = 0 }) => {
+      const isOpen = clock.now() < until || (until > 0 && network.isWatching(rowsOf(view, addon)));
+      return facts.timesOf(addon) !== undefined && (isOpen || facts.isUpgraded(addon));
+    });
+    for (const addon of this.#addons.of(view.state).keys()) {
+      const seen = this.#observe(addon, timers.get(addon));
+      if (seen === undefined) continue;
+      warnings.push(...facts.warningsOf(addon, seen.rows).map((text) => [addon, text] as const));
+      const origin = facts.isUpgraded(addon) ? facts.originOf(addon) : undefined;
+      if (origin === undefined) continue;
+      const [upgrade, earlier] = [{ ...seen, origin }, judgements.get(addon)];
+      upgrades.push(upgrade);
+      if (earlier?.failure && earlier.revision === seen.timer.revision && this.#isExpired(upgrade))
+        this.#judgements.set(addon, earlier);
+    }
+    this.#warnings = warnings;
+    return upgrades;
+  }
+
+  /** Advances an add-on's timer, and notes any verdict but `failed`. Undefined if the add-on is not judged. */
+  #observe(addon: string, running: HealthTimer | undefined): Observation | undefined {
+    const { view, facts, clock, network } = this.#ports;
+    const [lineage, now] = [facts.lineageOf(addon), clock.monotonic()];
+    if (lineage === undefined) return undefined;
+    const { revision, version } = lineage.active;
+    if (facts.limitOf(addon) === 0 || !isInstalled(version)) {
+      if (this.#isOver(addon, lineage)) this.#judgements.set(addon, { revision, verdict: "lapsed" });
+      return undefined;
+    }
+    facts.noteUpgrade(addon);
+    const rows = rowsOf(view, addon);
+    const [fault, unreadyObject] = [network.faultIn(rows), facts.unreadyIn(addon, rows)];
+    const unready = fault ?? unreadyObject ?? (isProven(lineage) ? undefined : facts.unfinishedIn(addon));
+    const timer = running?.revision === revision ? running : new HealthTimer(revision, now);
+    timer.observe(rows, unready === undefined, now);
+    for (const row of rows) timer.observeWait(facts.waitMsOf(row), now);
+    timer.observeNetwork(fault?.since, unreadyObject === undefined);
+    if (facts.rolledBackTo(addon) !== undefined || facts.otherCauseOf(addon, rows) !== undefined) timer.restart(now);
+    const seen = { addon, lineage, timer, unready, rows };
+    const verdict = timer.isHealthy ? this.#judgeReady(seen) : this.#judgeUnready(seen, fault !== undefined);
+    if (verdict !== "unknown") this.#judgements.set(addon, { revision, verdict });
+    const isPending = timer.isHealthy
+      ? lineage.active.wasHealthy !== true && lineage.isRestorable
+      : facts.hasHealthy(addon);
+    if (isPending) this.#timers.set(addon, timer);
+    return seen;
+  }
+
+  #judgeReady({ addon, lineage, timer, rows }: Observation): HealthVerdict {
+    const { facts, clock, network } = this.#ports;
+    const [limit, now] = [facts.limitOf(addon), clock.monotonic()];
+    if (lineage.active.wasHealthy === true || !facts.isComplete(addon)) return "unknown";
+    if (!lineage.isRestorable) return facts.hasHealthy(addon) && this.#isSettled ? "lapsed" : "unknown";
+    this.#isStabilizing = true;
+    const isStable = isProven(lineage) || (timer.isStable(limit, now) && !network.isAwaiting(rows));
+    if (!isStable || !this.#isSettled) return "unknown";
+    const mayFailLater = lineage.changesWorkloads || network.isWatching(rows);
+    facts.times.watch(addon, mayFailLater ? timer.appliedAt + limit - now : undefined);
+    return "healthy";
+  }
+
+  #judgeUnready({ addon, lineage, timer, rows }: Observation, hasBrokenNetwork: boolean): HealthVerdict {
+    const { facts, clock, network } = this.#ports;
+    const isWatched = lineage.active.wasHealthy === true && facts.timesOf(addon) !== undefined;
+    if (isWatched && (timer.crash !== undefined || hasBrokenNetwork)) return "revoked";
+    // Keep the rollback target while a node may still turn out to have lost its network.
+    if (isWatched && network.isWatching(rows)) return "unknown";
+    // A version that has been unhealthy for the whole time limit is nothing to return to.
+    return isProven(lineage) && timer.isExpired(facts.limitOf(addon), clock.monotonic()) ? "lapsed" : "unknown";
+  }
+
+  /** Whether the healthy versions of an add-on that is not judged must be forgotten. Its removal may still be undone. */
+  #isOver(addon: string, { active }: Lineage): boolean {
+    const { view, facts } = this.#ports;
+    if (!facts.hasHealthy(addon) || !this.#isSettled || facts.rolledBackTo(addon) !== undefined) return false;
+    return isInstalled(active.version) || view.itemsOf(addon).every(([, { member }]) => member?.isEnsureExists);
+  }
+
+  /** An upgrade may arrive one file at a time, and a part of it must not count as healthy. */
+  get #isSettled(): boolean {
+    const { engine, view } = this.#ports;
+    return engine.health.isReachable && !isChanging(view.situation);
+  }
+
+  #report({ addon, origin, unready, rows, timer }: Upgrade): UpgradeReport {
+    const { facts } = this.#ports;
+    const otherCause = timer.crash === undefined ? facts.otherCauseOf(addon, rows) : undefined;
+    const suspended =
+      this.#suspensionOf(addon, rows) ?? (otherCause?.isPassing === false ? otherCause.reason : undefined);
+    const reason = timer.crash ?? unready?.reason;
+    return {
+      addon,
+      revision: lastRevisionOf(origin),
+      rollbackAfter: formatDuration(facts.limitOf(addon)),
+      ...(reason && { reason: reason.slice(0, MAX_CAUSE) }),
+      ...(suspended && { suspended }),
+    };
+  }
+
+  /** Why an upgrade's timer is suspended. */
+  #suspensionOf(addon: string, rows: readonly DesiredRow[]): string | undefined {
+    const { facts, network } = this.#ports;
+    return facts.suspensionOf(addon, rows) ?? this.#outages.of(network.faultIn(rows) !== undefined);
+  }
+
+  /** Checks the cluster for an outage while an unhealthy upgrade is counting down to a rollback. */
+  async #checkCluster(term: Term): Promise<void> {
+    const { reports } = this;
+    const running = reports.filter(
+      ({ reason, suspended }) => reason !== undefined && (suspended === undefined || this.#outages.canEnd(suspended)),
+    );
+    if (reports.length === 0) this.#outages.reset();
+    const everyMs = Math.min(CHECK_MS, ...running.map(({ addon }) => this.#ports.facts.limitOf(addon) * CHECK_SHARE));
+    if (running.length > 0) await this.#outages.check(term, everyMs);
+  }
+
+  /** A suspension restarts the timer. */
+  #isExpired({ addon, timer, rows }: Observation): boolean {
+    const { facts, clock } = this.#ports;
+    const isSuspended = this.#suspensionOf(addon, rows) !== undefined;
+    if (isSuspended) timer.restart(clock.monotonic());
+    return !isSuspended && timer.isExpired(facts.limitOf(addon), clock.monotonic());
+  }
+
+  async #failIfDue(upgrade: Upgrade, term: Term): Promise<void> {
+    const { addon, timer, unready, rows } = upgrade;
+    const { view, facts, clock, pods, onReject, onChange } = this.#ports;
+    if (!this.#isExpired(upgrade) || this.#judgements.has(addon)) return;
+    // One request at a time, so that one open connection is enough: the upgrade may prevent new ones.
+    const detail =
+      timer.crash === undefined ? await podError(term, unready, () => secretObjects(view, addon)) : undefined;
+    const changed = await facts.withNewTemplates(addon, rows);
+    await pods.read(facts.suspectsIn(addon, rows), 0);
+    const nodes = timer.exceededBound(facts.limitOf(addon), clock.monotonic()) ? await countNodes(term) : 0;
+    await this.#outages.check(term);
+    if (nodes === undefined) return;
+    if (nodes > 0) timer.observeNodes(nodes);
+    // Look again, because the state or the cluster may have changed during these requests.
+    const seen = view.isDeclared && facts.isUpgraded(addon) ? this.#observe(addon, timer) : undefined;
+    if (seen?.timer !== timer || !this.#isExpired(seen)) return;
+    const details = [timer.crash ?? unready?.reason, detail];
+    const cause = details.filter(Boolean).join("; ").slice(0, MAX_CAUSE);
+    const what = timer.crash === undefined ? "was not healthy after" : "crashed within";
+    const waitedMs = timer.exceededBound(facts.limitOf(addon), clock.monotonic()) ?? facts.limitOf(addon);
+    const failure = {
+      reason: `the upgrade ${what} ${formatDuration(waitedMs)}: ${cause}`,
+      at: clock.now(),
+    };
+    onReject(changed);
+    this.#judgements.set(addon, { revision: timer.revision, verdict: "failed", failure });
+    onChange();
+  }
+}
+
+/** Whether the active version is the last healthy one, or has the same objects. */
+function isProven({ active, fallback, isDifferent }: Lineage): boolean {
+  return active.wasHealthy === true || (fallback !== undefined && !isDifferent);
+}
+
+/** Reads why a workload's Pods do not start, before the rollback replaces them. Undefined if the cause cannot be read. */
+async function podError(
+  { client, signal }: Term,
+  unready: Unready | undefined,
+  stored: () => readonly KubeObject[],
+): Promise<string | undefined> {
+  // Skip Events and logs: the result goes into the status, whose readers may not be allowed to read container logs.
+  const options = { signal: withTimeout(signal, WITHIN_MS), readsEventsAndLogs: false, stored: async () => stored() };
+  return unready?.ref && readUnreadyCause(client, unready.ref, options);
+}

@@ -1,0 +1,194 @@
+import type { DesiredSet } from "../../engine/index.ts";
+import { FailureStore } from "../../history/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
+import type { SavedHealth } from "../config-maps/saved-health.ts";
+import type { Failure, State } from "../decide/index.ts";
+import { type AddonWarning, type DesiredRow, isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
+import { AutomaticRollback, type HealthVerdict } from "./automatic-rollback.ts";
+import { Dependencies, type DependencyReport } from "./dependencies.ts";
+import { FailedRollbacks } from "./failed-rollbacks.ts";
+import { FailureKeeper } from "./failure-keeper.ts";
+import { NetworkWatch } from "./network-watch.ts";
+import { mayOnlyLackNodes, PodReader } from "./pod-reader.ts";
+import { PodTemplates } from "./pod-templates.ts";
+import type { HealthPorts } from "./ports.ts";
+import { StuckPods } from "./stuck-pods.ts";
+import { UpgradeFacts, type UpgradeReport } from "./upgrade-facts.ts";
+
+/** How often `apply --wait` polls nodes. A node can be lost, or return, without a change in the workload's status. */
+const NODES_EVERY_MS = 5_000;
+
+/** Tells the life cycle which objects are ready, and which versions are healthy or have failed. It changes no version. */
+export class Health {
+  readonly failures: FailureKeeper;
+  readonly network: NetworkWatch;
+  readonly #ports: HealthPorts;
+  readonly #pods: PodReader;
+  readonly #facts: UpgradeFacts;
+  readonly #dependencies: Dependencies;
+  readonly #rollback: AutomaticRollback;
+  readonly #failedRollbacks: FailedRollbacks;
+  readonly #stuckPods: StuckPods;
+
+  constructor(ports: HealthPorts, saved?: SavedHealth) {
+    const [pods, templates] = [new PodReader(ports), new PodTemplates()];
+    const common = { ...ports, pods, templates };
+    const network = new NetworkWatch({ ...common, facts: () => this.#facts });
+    const facts = new UpgradeFacts({ ...common, network });
+    const stuckPods = new StuckPods({ ...common, stableMsOf: (addon) => facts.stableMsOf(addon) });
+    const store = new FailureStore({ client: ports.client, set: ports.set, namespace: SYSTEM_NAMESPACE });
+    [this.#ports, this.#pods, this.network, this.#facts, this.#stuckPods] = [ports, pods, network, facts, stuckPods];
+    this.failures = new FailureKeeper({ ...ports, store });
+    this.#dependencies = new Dependencies({ ...common, unreadyIn: (rows) => this.#unreadyIn(rows) });
+    this.#rollback = new AutomaticRollback({ ...common, facts, network, onReject: (rows) => stuckPods.reject(rows) });
+    this.#failedRollbacks = new FailedRollbacks({ ...common, facts, network });
+    this.restore(saved);
+  }
+
+  /** Whether {@link update} has anything to do when the state or an object changes. */
+  get isUsed(): boolean {
+    return this.#checks.some(({ isUsed }) => isUsed);
+  }
+
+  /** Whether {@link update} has to be called again even if nothing else happens. */
+  get isDue(): boolean {
+    return this.#checks.some(({ isDue }) => isDue);
+  }
+
+  /** Whether a version is ready, and is about to be stored as healthy. */
+  get isStabilizing(): boolean {
+    return this.#rollback.isStabilizing;
+  }
+
+  /** Whether a wait for a dependency can end without a user's action. */
+  get isWorthWaiting(): boolean {
+    return this.#dependencies.isWorthWaiting;
+  }
+
+  /** The packages and objects that wait for a dependency. */
+  get dependencies(): readonly DependencyReport[] {
+    return this.#dependencies.reports;
+  }
+
+  /** The upgrades that are not known to be healthy yet. */
+  get upgrades(): readonly UpgradeReport[] {
+    return this.#rollback.reports;
+  }
+
+  get warnings(): readonly AddonWarning[] {
+    return [...this.#stuckPods.warnings, ...this.#rollback.warnings, ...this.#failedRollbacks.warnings];
+  }
+
+  /** The timers that must survive a restart. */
+  get saved(): SavedHealth {
+    return {
+      dependencies: this.#dependencies.state,
+      upgrades: this.#facts.times.state,
+      statefulSets: this.#stuckPods.state,
+      hostNetwork: this.network.state,
+    };
+  }
+
+  /** Call when a leadership term begins. */
+  restore(saved: SavedHealth | undefined): void {
+    this.#dependencies.restore(saved?.dependencies);
+    this.#facts.times.restore(saved?.upgrades);
+    this.#rollback.reset();
+    this.#stuckPods.restore(saved?.statefulSets);
+    this.network.restore(saved?.hostNetwork);
+  }
+
+  /** Implements `ClusterView.healthOf`. */
+  healthOf(name: string, revision: number): HealthVerdict {
+    return this.#rollback.healthOf(name, revision);
+  }
+
+  /** Implements `ClusterView.failureOf`. */
+  failureOf(name: string): Failure | undefined {
+    return this.#rollback.failureOf(name);
+  }
+
+  /** Whether an object is applied and ready. Pods on lost nodes do not count. */
+  isReady(key: string): boolean {
+    const row = this.#ports.view.rowOf(key);
+    return row !== undefined && isDesired(row) && this.#unreadyIn([row]) === undefined;
+  }
+
+  /** Why the objects that an add-on's upgrade has removed are kept. `isConfirmable`: the wait may never end. */
+  waitOf(addon: string): { readonly reason: string; readonly isConfirmable: boolean } | undefined {
+    if (!this.#facts.isUpgraded(addon)) return undefined;
+    const report = this.upgrades.find((each) => each.addon === addon);
+    const isConfirmable = report?.reason !== undefined && report.suspended !== undefined;
+    return { reason: `the upgrade of ${addon} is not healthy yet`, isConfirmable };
+  }
+
+  /** Advances the timers, and reads the Pods and nodes that are due. */
+  async update(term: Term): Promise<void> {
+    await this.network.update(term);
+    await this.#dependencies.update();
+    if (this.#ports.isPartial) return;
+    await this.#stuckPods.update(term);
+    await this.#rollback.update(term);
+    await this.#failedRollbacks.update(term);
+  }
+
+  /**
+   * Call before the engine gets a desired set, and without one when a term begins. Keeps the logs of the Pods that a rollback
+   * replaces, and notes which nodes are unready before a network upgrade.
+   */
+  async beforeApply(term: Term | undefined, desired?: DesiredSet): Promise<void> {
+    if (desired !== undefined) await this.failures.beforeRollbacks(term);
+    await this.network.beforeApply(term, desired);
+  }
+
+  /** Call after this process has stored a state. Reports automatic rollbacks, and notes when upgrades began. */
+  onStored(before: State, after: State): void {
+    const { onRollback, onChange } = this.#ports;
+    if (before.addons === after.addons) return;
+    let hasBegun = false;
+    for (const [name, { history }] of after.addons) {
+      const [active, known] = [history.at(-1), before.addons.get(name)?.history.at(-1)];
+      if (active === undefined || active.revision === known?.revision) continue;
+      // The next update comes too late if the upgrade takes down the leader's node.
+      if (this.#facts.noteUpgrade(name)) hasBegun = true;
+      if (active.automatic) onRollback(name, `rolled back to revision ${active.restores}: ${active.automatic.reason}`);
+    }
+    if (hasBegun) onChange(true);
+  }
+
+  /** Reads the Pods and nodes that {@link unreadyAddons} needs. */
+  readLostNodes(): Promise<void> {
+    return this.#pods.read([...this.#ports.engine.objects].filter(isDesired).filter(mayOnlyLackNodes), NODES_EVERY_MS);
+  }
+
+  /** Why each unready add-on is not ready, for `apply --wait`. Lost nodes count only against an unhealthy upgrade. */
+  unreadyAddons(): readonly Unready[] {
+    const unhealthy = new Set(this.upgrades.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));
+    return [...rowsByAddon(this.#ports.engine)].flatMap(
+      ([addon, rows]) => (unhealthy.has(addon) ? unreadyIn(rows) : undefined) ?? this.#unreadyIn(rows) ?? [],
+    );
+  }
+
+  /**
+   * For a plan: warnings that automatic rollback will not protect an add-on's upgrade, or only in part.
+   *
+   * @param stored the state from which the plan has started
+   */
+  previewUpgrade(addon: string, stored: State): Promise<readonly string[]> {
+    return this.#facts.preview(addon, stored);
+  }
+
+  /** See {@link StuckPods.preview}. */
+  previewStuckPods(isChanged: (row: DesiredRow) => boolean): Promise<readonly AddonWarning[]> {
+    return this.#stuckPods.preview(isChanged);
+  }
+
+  get #checks(): readonly { readonly isUsed: boolean; readonly isDue: boolean }[] {
+    return [this.#dependencies, this.#rollback, this.#stuckPods, this.network, this.#failedRollbacks];
+  }
+
+  #unreadyIn(rows: readonly DesiredRow[]): Unready | undefined {
+    return unreadyIn(rows, (row) => this.#pods.ignoredNodes(row).length > 0) ?? this.network.unreadyIn(rows);
+  }
+}

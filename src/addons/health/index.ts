@@ -1,0 +1,15 @@
+/**
+ * # health: whether add-ons are ready
+ *
+ * Judges objects and versions by their Pods, their nodes and timers. The core decides from these verdicts what waits for a
+ * dependency, and what is rolled back.
+ *
+ * Within `addons`, it may import only `decide`, `config-maps`, `store`, `desired` and `cycle`.
+ */
+
+export { failureText } from "./failure-text.ts";
+export { readIgnoredNodes } from "./pod-reader.ts";
+export { readPodMask } from "./pod-secrets.ts";
+export { describeNodes } from "./rollout-notes.ts";
+export { readUnreadyCause } from "./unready-cause.ts";
+export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";

@@ -1,0 +1,63 @@
+// The rollout of a host-network DaemonSet, whether Keelson applies it or an operator does. Makes no requests.
+import { describeRef, type ObjectRef } from "../../object/index.ts";
+import type { PodCounts } from "../../readiness/index.ts";
+import type { HostNetworkState, NetworkUpgrade } from "../config-maps/saved-health.ts";
+import type { DesiredRow } from "./addon-rows.ts";
+import type { Operand } from "./operands.ts";
+import { describeNodes } from "./rollout-notes.ts";
+
+const MAX_MESSAGE = 250;
+
+/** A DaemonSet whose upgrade is watched. */
+export interface Watched {
+  /** The key of its {@link HostNetworkState}. */
+  readonly key: string;
+  /** The add-on's object that answers for it: the DaemonSet itself, or an operand's owner. */
+  readonly row: DesiredRow;
+  readonly ref: ObjectRef;
+  readonly isOperand: boolean;
+  readonly upgrade: NetworkUpgrade;
+  /** It has its template from before the nodes went down: it has returned to it, or its operator has not changed it yet. */
+  readonly isUndone: boolean;
+  readonly isReady: boolean;
+  readonly isRolledOut: boolean;
+  readonly pods: PodCounts | undefined;
+}
+
+/**
+ * Undefined if no upgrade is watched.
+ *
+ * @param last an operand as it was last read
+ */
+export function watchedOf(state: HostNetworkState, row: DesiredRow, last: Operand | undefined): Watched | undefined {
+  const { key, template, upgrade, operand } = state;
+  if (upgrade === undefined) return undefined;
+  const { live, desired } = row;
+  const isOperand = operand !== undefined;
+  const ref = isOperand
+    ? { group: "apps", kind: "DaemonSet", namespace: operand.namespace, name: operand.name }
+    : desired.ref;
+  const pods = isOperand ? last?.pods : live?.pods;
+  const isReady = isOperand ? last?.isReady === true : live?.readiness === "Current";
+  const isRolledOut = (isOperand || live?.applied === desired.digest) && isReady && pods?.outdated === 0;
+  return { key, row, ref, isOperand, upgrade, isUndone: upgrade.from === template, isReady, isRolledOut, pods };
+}
+
+/** Says that these nodes have no network since the upgrade. `message` is what the first of them reports. */
+export function describeFault({ isOperand, ref }: Watched, nodes: readonly string[], message = "no network"): string {
+  const cause = isOperand ? `its operator upgraded ${describeRef(ref)}` : "its upgrade";
+  const verb = nodes.length === 1 ? "is" : "are";
+  return `${describeNodes(nodes)} ${verb} not ready since ${cause}: ${message.slice(0, MAX_MESSAGE)}`;
+}
+
+/** Changes whenever the rollout replaces a Pod. */
+export function stepOf({ pods }: Watched): string {
+  return [pods?.generation, pods?.outdated].join();
+}
+
+/** Changes whenever the rollout replaces a Pod, or a Pod's readiness changes. */
+export function progressOf(each: Watched): string {
+  // An operand that has not been read yet, or that its operator leaves alone, has no rollout.
+  const isIdle = each.isOperand && (each.pods === undefined || (each.isUndone && each.upgrade.progress === ""));
+  return isIdle ? each.upgrade.progress : [stepOf(each), each.pods?.ready].join();
+}

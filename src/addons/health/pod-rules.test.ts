@@ -1,0 +1,193 @@
+import { describe, expect, it } from "vitest";
+import type { PodFacts } from "../../readiness/index.ts";
+import {
+  crashingPod,
+  hasFailedRevision,
+  ignoredNodes,
+  isWaiting,
+  rolloutBlockerOf,
+  stuckPod,
+  type WorkloadPods,
+} from "./pod-rules.ts";
+
+const [UPGRADE, NOW] = [100_000, 200_000];
+
+/**
+ * Builds a workload whose update revision is `new`. `words` has one word per Pod, in ordinal order: the Pod's revision,
+ * followed by `+` (ready), `-` (not ready), `!` (crash loop), `~` (terminating) or `~~` (terminating and overdue). The
+ * suffix `@before` or `@after` means that its node was lost before or after the upgrade. `_` is a missing Pod.
+ */
+function workload(kind: string, words: string, more: Partial<WorkloadPods> = {}): WorkloadPods {
+  const lost = new Map<string, number>();
+  const pods = words.split(" ").flatMap((word, index): PodFacts[] => {
+    const [, revision = "", state = "", when] = /^([a-z]*)([-+!~]+)(?:@(\w+))?$/.exec(word) ?? [];
+    if (state === "") return [];
+    if (when !== undefined) lost.set(`n${index}`, when === "before" ? UPGRADE - 1 : UPGRADE + 1);
+    const name = `w-${index + (more.firstOrdinal ?? 0)}`;
+    const common = { name, uid: name, resourceVersion: "1", createdAt: 0, wasNeverReady: false };
+    return [
+      {
+        ...common,
+        revision,
+        node: `n${index}`,
+        isReady: state.includes("+"),
+        ...(state.includes("~") && { deletedAt: state.includes("~~") ? NOW - 60_000 : NOW + 10_000 }),
+        ...(state.includes("!") && { crash: { message: "", startedAt: UPGRADE } }),
+      },
+    ];
+  });
+  const [ready, updateRevision] = [pods.filter(({ isReady }) => isReady).length, kind === "Deployment" ? "" : "new"];
+  return {
+    ...{
+      kind,
+      generation: 2,
+      createdAt: 0,
+      updateRevision,
+      currentRevision: "old",
+      outdated: 0,
+      ready,
+      available: ready,
+    },
+    ...{ wanted: words.split(" ").length, scheduled: pods.length, isOnDelete: false, firstOrdinal: 0, partition: 0 },
+    ...{ pods, lost, cordoned: new Set(), ...more },
+  };
+}
+
+describe("lost nodes", () => {
+  it("are ignored although a Deployment has kept an evicted Pod", () => {
+    const { pods, ...rest } = workload("Deployment", "- + -@before", { wanted: 2 });
+    const evicted = pods.map((pod, at): PodFacts => (at === 0 ? { ...pod, isFinished: true } : pod));
+
+    expect(ignoredNodes({ ...rest, pods: evicted }, UPGRADE)).toEqual(["n2"]);
+  });
+
+  it.each<[string, string, string, Partial<WorkloadPods>?]>([
+    ["DaemonSet", "new+ new-@before", "n1"],
+    ["DaemonSet", "new+ old~~@before new-@before", "n1,n2"],
+    ["DaemonSet", "old+ old-@before", "n1", { isOnDelete: true }],
+    ["StatefulSet", "new+ new~~@before", "n1"],
+    ["StatefulSet", "old+ new+ new-@before", "n2", { partition: 1 }],
+    ["Deployment", "+ -@before", "n1"],
+    ["DaemonSet", "new+ new-@after", ""],
+    ["DaemonSet", "new+ new-@before new-@after", ""],
+    ["DaemonSet", "new+ new-", ""],
+    ["DaemonSet", "new+ new- new-@before", ""],
+    ["DaemonSet", "new-@before new-@before", ""],
+    ["DaemonSet", "new+ old+ new-@before", ""],
+    ["DaemonSet", "new+ _ new-@before", ""],
+    ["DaemonSet", "new+~ new-@before", ""],
+    ["DaemonSet", "new+ new-@before", "", { available: 0 }],
+    ["Deployment", "+ -@before", "", { outdated: 1 }],
+  ])("a %s with the Pods %s is ready without [%s] (%j)", (kind, pods, nodes, more) => {
+    expect(ignoredNodes(workload(kind, pods, more), UPGRADE).join()).toBe(nodes);
+  });
+
+  it("are all ignored if there is no upgrade", () => {
+    expect(ignoredNodes(workload("DaemonSet", "new+ new-@after"), Number.POSITIVE_INFINITY)).toEqual(["n1"]);
+  });
+});
+
+describe("what is not a version's fault", () => {
+  it.each([
+    ["StatefulSet", "old+ bad-", { kind: "other-revision", pod: { name: "w-1" }, isPassing: false }],
+    ["StatefulSet", "old+ old~", { kind: "other-revision", isPassing: true }],
+    ["DaemonSet", "old~ old~~", { kind: "other-revision", pod: { name: "w-1" }, isPassing: false }],
+    ["DaemonSet", "old+ old~~@before", { kind: "lost-nodes", nodes: ["n1"] }],
+    ["DaemonSet", "old+ new-@before", { kind: "lost-nodes", nodes: ["n1"] }],
+    ["StatefulSet", "old~~@before", { kind: "lost-nodes", nodes: ["n0"] }],
+  ])("a %s with the Pods %s waits for %j", (kind, pods, hindrance) => {
+    expect(rolloutBlockerOf(workload(kind, pods), UPGRADE, NOW)).toMatchObject(hindrance);
+  });
+
+  it.each([
+    ["StatefulSet", "bad- new-"],
+    ["StatefulSet", "old+ _"],
+    ["DaemonSet", "new- old+ old-@before"],
+    ["DaemonSet", "old+ new-@after"],
+    ["Deployment", "+ -"],
+  ])("nothing excuses a %s with the Pods %s", (kind, pods) => {
+    expect(rolloutBlockerOf(workload(kind, pods), UPGRADE, NOW)).toBeUndefined();
+  });
+});
+
+describe("a late crash", () => {
+  it.each<[string, string, string | undefined, Partial<WorkloadPods>?]>([
+    ["Deployment", "+ !", "w-1"],
+    ["StatefulSet", "old! new!", "w-1"],
+    ["StatefulSet", "old! new+", undefined],
+    ["DaemonSet", "new+ new-", undefined],
+    ["DaemonSet", "new+ new!@after", undefined],
+    ["DaemonSet", "new+ new!~", undefined],
+    ["DaemonSet", "new+ new!", undefined, { cordoned: new Set(["n1"]) }],
+  ])("of a %s with the Pods %s is that of %s", (kind, pods, name, more) => {
+    expect(crashingPod(workload(kind, pods, more), undefined)?.name).toBe(name);
+  });
+
+  it("counts only if the container was started after the last outage", () => {
+    const crashing = workload("Deployment", "!");
+
+    expect([UPGRADE - 1, UPGRADE + 1].map((at) => crashingPod(crashing, at)?.name)).toEqual(["w-0", undefined]);
+  });
+});
+
+describe("the stuck Pod of a StatefulSet", () => {
+  it.each<[string, string, string | undefined, Partial<WorkloadPods>?]>([
+    ["is an unready one of another revision", "new+ bad-", "w-1"],
+    ["is the lowest of several", "new+ bad- bad! bad-", "w-1"],
+    ["is the next once the replacement is ready", "new+ new+ bad! bad-", "w-2"],
+    ["may keep higher ones from being created", "bad- _ _", "w-0"],
+    ["may be at the partition", "old+ bad-", "w-1", { partition: 1 }],
+    ["is counted from the first ordinal", "old+ bad-", "w-6", { partition: 1, firstOrdinal: 5 }],
+    ["is not ready", "new+ bad+", undefined],
+    ["is not of the template's revision", "new+ new-", undefined],
+    ["is not below the partition", "bad- new+", undefined, { partition: 1 }],
+    ["is not below the partition after the first ordinal", "bad- new+", undefined, { partition: 1, firstOrdinal: 5 }],
+    ["is not above one that stays unready", "bad- bad-", undefined, { partition: 1 }],
+    ["is not one that a scale-down removes", "new+ bad-", undefined, { wanted: 1 }],
+    ["does not exist under OnDelete", "bad-", undefined, { isOnDelete: true }],
+    ["waits while another terminates", "bad- bad~", undefined],
+    ["waits while it terminates", "bad~", undefined],
+    ["waits until the last one is recreated", "_ bad-", undefined],
+    ["waits until a replacement is ready", "bad- new-", undefined],
+    ["waits until the revision is known", "bad-", undefined, { updateRevision: "" }],
+    ["is never a DaemonSet's", "bad-", undefined, { kind: "DaemonSet" }],
+  ])("%s", (_, pods, name, more) => {
+    expect(stuckPod(workload("StatefulSet", pods, more))?.name).toBe(name);
+  });
+
+  const none = { healthy: [], failed: [] };
+  it.each<[string, Partial<PodFacts>, object | undefined, boolean]>([
+    ["was never rolled out completely", { revision: "bad" }, undefined, true],
+    ["was healthy under a partition", { revision: "bad" }, { healthy: ["bad"] }, false],
+    ["is the current one", { revision: "old" }, undefined, false],
+    ["is the current one, and was rejected", { revision: "old" }, { failed: ["old"] }, true],
+    ["is the first, and was never ready", { revision: "old", wasNeverReady: true }, undefined, true],
+    ["is the current one, on a later Pod", { revision: "old", wasNeverReady: true, createdAt: NOW }, undefined, false],
+  ])("has a revision that %s: %j, %j, failed: %s", (_, fields, known, expected) => {
+    const set = workload("StatefulSet", "bad-");
+
+    expect(
+      set.pods.map((pod) => hasFailedRevision(set, { ...pod, ...fields }, known && { ...none, ...known })),
+    ).toEqual([expected]);
+  });
+});
+
+describe("a workload is in a wait that it asks for", () => {
+  const starting = (startsUntil: number): WorkloadPods => {
+    const deployment = workload("Deployment", "-");
+    return { ...deployment, pods: deployment.pods.map((pod) => ({ ...pod, startsUntil })) };
+  };
+
+  it.each([
+    ["if a ready Pod is not available yet", workload("Deployment", "+ +", { available: 1 }), true],
+    ["not if another Pod is in a crash loop", workload("Deployment", "+ !", { available: 0 }), false],
+    ["not if a Pod is merely unready", workload("Deployment", "+ -"), false],
+    ["if a probe's delay has not passed", starting(NOW + 1), true],
+    ["no longer once it has", starting(NOW), false],
+    ["if its old Pods stop before it is recreated", workload("Deployment", "~", { isRecreated: true }), true],
+    ["no longer after their grace period", workload("Deployment", "~~", { isRecreated: true }), false],
+    ["not if an old Pod stops in a rolling update", workload("Deployment", "~ -"), false],
+  ])("%s", (_, facts, expected) => {
+    expect(isWaiting(facts, NOW)).toBe(expected);
+  });
+});

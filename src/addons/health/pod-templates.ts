@@ -1,0 +1,38 @@
+import type { DesiredObject } from "../../engine/index.ts";
+import { type ManifestObject, treeOf } from "../../manifest/index.ts";
+import { digestOf, fieldOf } from "../../object/index.ts";
+import { mountsCniDirectory, usesHostNetwork } from "../../readiness/index.ts";
+
+/** What the health checks need to know about a workload's Pod template. */
+export interface PodTemplate {
+  readonly digest: string;
+  readonly isHostNetwork: boolean;
+  readonly mountsCni: boolean;
+}
+
+const KINDS = ["Deployment", "DaemonSet", "StatefulSet"];
+
+/** Reads the Pod templates of desired objects. It parses each manifest once. */
+export class PodTemplates {
+  readonly #known: WeakMap<ManifestObject, PodTemplate> = new WeakMap();
+
+  /** Undefined unless the object is a Deployment, DaemonSet or StatefulSet that Keelson updates. */
+  of({
+    key,
+    manifest,
+    ref,
+    mode,
+  }: Pick<DesiredObject, "key" | "manifest" | "ref"> & { readonly mode: string }): PodTemplate | undefined {
+    if (ref.group !== "apps" || !KINDS.includes(ref.kind) || mode !== "Reconcile") return undefined;
+    const known = this.#known.get(manifest);
+    if (known !== undefined) return known;
+    const tree = treeOf(manifest);
+    const template = {
+      digest: digestOf([key, fieldOf(tree.spec, "template") ?? null]).slice(-16),
+      isHostNetwork: usesHostNetwork(tree),
+      mountsCni: mountsCniDirectory(tree),
+    };
+    this.#known.set(manifest, template);
+    return template;
+  }
+}

@@ -1,0 +1,35 @@
+import type { Clock } from "../../async/index.ts";
+import type { Engine } from "../../engine/index.ts";
+import type { JournalEntry } from "../../history/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import type { Logger } from "../../log/index.ts";
+import type { SetView } from "../cycle/view.ts";
+
+/** What the health checks of one set depend on. */
+export interface HealthPorts {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly engine: Pick<Engine, "health" | "desired" | "object" | "objects">;
+  readonly view: SetView;
+  readonly signal: AbortSignal;
+  readonly set: string;
+  /** Only a daemon runs long enough to see whether a StatefulSet's revision becomes healthy. */
+  readonly isDaemon: boolean;
+  /** Only a part of the set is applied, so no version is judged. */
+  readonly isPartial: boolean;
+  /** The value of `--rollback-after`, or 0. */
+  readonly defaultMs: number;
+  /** Why this process must not roll anything back; undefined if it may. */
+  readonly refusal?: string | undefined;
+  /**
+   * Whether the API server responded to the last request, and when it last did not. That time reveals an outage that began
+   * and ended between two updates.
+   */
+  readonly connection?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined } | undefined;
+  /** Appends to the journal. */
+  readonly note: (entry: Omit<JournalEntry, "set" | "instance">) => void;
+  readonly onRollback: (addon: string, cause: string) => void;
+  /** A verdict, a report or a timer has changed. If `isUrgent`, the saved state should be written at once. */
+  readonly onChange: (isUrgent?: boolean) => void;
+}

@@ -1,0 +1,44 @@
+import type { Clock } from "../../async/index.ts";
+import type { UpgradeTimes } from "../config-maps/saved-health.ts";
+
+/** When each watched upgrade began, and until when a crash still counts against it. */
+export class UpgradeClock {
+  readonly #clock: Clock;
+  #times: Map<string, UpgradeTimes> = new Map();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get state(): readonly UpgradeTimes[] | undefined {
+    return this.#times.size === 0 ? undefined : [...this.#times.values()];
+  }
+
+  restore(state: readonly UpgradeTimes[] = []): void {
+    this.#times = new Map(state.map((each) => [each.addon, each]));
+  }
+
+  /** The times of the upgrade that has replaced the healthy version of the revision `from`. */
+  of(addon: string, from: number | undefined): UpgradeTimes | undefined {
+    const times = this.#times.get(addon);
+    return times?.from === from ? times : undefined;
+  }
+
+  /** Notes that an upgrade is under way. Returns whether it is new. A fix of an unhealthy upgrade is not. */
+  begin(addon: string, from: number): boolean {
+    const isNew = this.of(addon, from) === undefined;
+    if (isNew) this.#times.set(addon, { addon, from, since: this.#clock.now() });
+    return isNew;
+  }
+
+  /** Sets for how long an upgrade that has become healthy is still watched. */
+  watch(addon: string, remainingMs: number | undefined): void {
+    const times = this.#times.get(addon);
+    const until = remainingMs === undefined ? undefined : Math.round(this.#clock.now() + remainingMs);
+    if (times !== undefined) this.#times.set(addon, { ...times, until });
+  }
+
+  retain(isKept: (times: UpgradeTimes) => boolean): void {
+    for (const times of this.#times.values()) if (!isKept(times)) this.#times.delete(times.addon);
+  }
+}

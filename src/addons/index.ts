@@ -1,0 +1,76 @@
+/**
+ * # addons: the life cycle of add-ons
+ *
+ * Each folder in this list imports only from the folders before it:
+ *
+ * - `decide`: the life cycle as pure functions of one stored state
+ * - `config-maps`, `store`, `migration`: Keelson's ConfigMaps, the store of that state, and the import from earlier releases
+ * - `explain`: the words and the next commands for each reason of the core
+ * - `overrides`, `desired`: read files, overrides and packages
+ * - `cycle`: runs the core, stores its decisions, and gives their objects to the engine
+ * - `health`, `packages` with `hooks` and `take-over`, `prune`: readiness, renders and what runs around them, and prunes
+ * - `revisions`, `status`, `control`: history, status reports, and users' pauses and confirmations
+ * - `reconcile`: connects these parts, and runs the loop that the daemon, `apply` and `plan` share
+ *
+ * Invariants:
+ *
+ * - An instance writes nothing until it has claimed ownership of the add-on set.
+ * - A decision is stored before it is carried out.
+ * - No log line, Event or status contains a value of a Secret.
+ *
+ * This module does not parse files, choose credentials or serve HTTP.
+ */
+
+export * from "./config-maps/index.ts";
+export * from "./control/index.ts";
+export {
+  activeOf,
+  choose,
+  type Entry,
+  isChanging,
+  isInstalled,
+  isMentioned,
+  isRefused,
+  isRejected,
+  type Named,
+  named,
+  renderOf,
+  rollbackTarget,
+  type Situation,
+  type State,
+  wantedContent,
+} from "./decide/index.ts";
+export * from "./desired/index.ts";
+export { checkFix, commandLine, type NextCommand, retry, seeVersions } from "./explain/index.ts";
+export * from "./health/index.ts";
+export {
+  FenceKeeper,
+  type FormerState,
+  findOlderStatus,
+  formerGuard,
+  importFormer,
+  type OlderStatus,
+  olderNodes,
+  olderStatusIn,
+  readFormer,
+  sourceNameIn,
+} from "./migration/index.ts";
+export * from "./packages/index.ts";
+export { hasPasswordsForData } from "./packages/passwords.ts";
+export { valuesOfAddon } from "./reconcile/addon-preview.ts";
+export { applyAdmissionControls, treatedAdmission } from "./reconcile/admission.ts";
+export { AddonLoop } from "./reconcile/loop.ts";
+export type { LoopListener, LoopOptions } from "./reconcile/loop-options.ts";
+export { errorsOf, heldChangesOf, pinsOf } from "./reconcile/loop-status.ts";
+export { ownWrites } from "./reconcile/own-writes.ts";
+export type { SetParts } from "./reconcile/parts.ts";
+export { readPodRefusal } from "./reconcile/pod-refusal.ts";
+export { acceptLoss, readSet, type StoredSet } from "./reconcile/read-set.ts";
+export { AddonController, type AddonOptions, type AddonPorts } from "./reconcile/reconciler.ts";
+export { SetClaim } from "./reconcile/set-claim.ts";
+export type { SetOptions } from "./reconcile/set-options.ts";
+export { SETTLES_WITHIN_MS, untilIdle } from "./reconcile/until-idle.ts";
+export * from "./revisions/index.ts";
+export * from "./status/index.ts";
+export { webhookWarningsIn } from "./status/webhook-report.ts";
+export { loadSecretObjects, StateStore } from "./store/index.ts";

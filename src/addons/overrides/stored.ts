@@ -1,0 +1,49 @@
+// The overrides of objects as the state stores them, so that any leader can merge them into a render. Pure.
+import type { StoredOverrides } from "../../history/index.ts";
+import type { ManifestObject } from "../../manifest/index.ts";
+import { type Digest, digestOf, parseJson, stringifyJson } from "../../object/index.ts";
+import { type Overridden, overrideEach } from "./objects.ts";
+import { isForAddon, type Override, targetKey } from "./override.ts";
+import { parseOverrides } from "./parse.ts";
+
+/** Overrides with their digest, which does not depend on their files. */
+export interface StoredText {
+  readonly digest: Digest;
+  readonly text: string;
+  /** The parsed form. Unlike the text, it knows the line of each field. */
+  readonly overrides: readonly Override[];
+}
+
+/** The stored form of those overrides that target objects. Undefined if there are none. */
+export function storedText(all: readonly Override[]): StoredText | undefined {
+  const overrides = all.filter((each) => !isForAddon(each));
+  if (overrides.length === 0) return undefined;
+  const patches = overrides.map((each) => [targetKey(each), each.namespace ?? "", each.patch, `${each.isDisabling}`]);
+  const text = JSON.stringify(overrides.map((each) => ({ ...each, patch: stringifyJson(each.patch) })));
+  return { digest: digestOf(patches), text, overrides };
+}
+
+/** The overrides in a stored text. */
+export function parseStored(text: string): readonly Override[] {
+  const stored = JSON.parse(text) as (Omit<Override, "patch" | "lineOf"> & { patch: string })[];
+  return stored.map((each) => ({
+    ...each,
+    patch: parseJson(each.patch) as Override["patch"],
+    lineOf: () => each.origin.line,
+  }));
+}
+
+/** Merges overrides into the objects of a render. `applied` is the digest of those that have a target there. */
+export function mergeStored(
+  objects: readonly ManifestObject[],
+  overrides: readonly Override[],
+  defaultNamespace: string,
+): { readonly results: readonly Overridden[]; readonly applied: Digest | undefined } {
+  const { results, used } = overrideEach(objects, overrides, defaultNamespace);
+  return { results, applied: storedText(overrides.filter((each) => used.has(each)))?.digest };
+}
+
+/** The stored form of the overrides in the copy of their files. */
+export function storedTextOfFiles({ files }: StoredOverrides): StoredText | undefined {
+  return storedText([...files].flatMap(([key, bytes]) => parseOverrides(bytes, key).overrides));
+}

@@ -1,0 +1,275 @@
+// Decides what a package's changed files mean for what has run before: an installation, an upgrade, or a take-over.
+
+import { KeelsonError } from "../../errors/index.ts";
+import { type Render, renderId } from "../../history/index.ts";
+import { missingFrom } from "../../manifest/index.ts";
+import { holdsData, parseRefKey } from "../../object/index.ts";
+import { differences } from "../../render/index.ts";
+import { renderManifests } from "../../source/index.ts";
+import {
+  type Addon,
+  activeOf,
+  isInstalled,
+  NO_VERSION,
+  renderOf,
+  type Render as Stored,
+  UNMANAGED,
+} from "../decide/index.ts";
+import { keysFor } from "../store/manifest-keys.ts";
+import { isWithClaimTemplates } from "../store/rendered.ts";
+import type { Outcome, TakeOverContext } from "../take-over/candidate.ts";
+import { locate, locateHook, mapInParallel } from "../take-over/managers.ts";
+import { returnToAdopted, takeOver } from "../take-over/take-over.ts";
+import { checkNewObjects } from "../take-over/wait.ts";
+import { rejectEmptiedFiles, rejectEmptiedGenerators } from "./emptied-files.ts";
+import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { isRefresh, type Kept, withKeptPasswords } from "./kept-passwords.ts";
+import { inheriting, liveSources, storedSources, withKeptValues } from "./kept-values.ts";
+import type { ProgramRenders } from "./program-renders.ts";
+import { fateOfNamespace, newNamespaceUid } from "./recreated-namespace.ts";
+import { isOtherRelease } from "./release-change.ts";
+import type { Change } from "./step.ts";
+import { lastRender, loadRender } from "./stored-render.ts";
+import { usesHelm } from "./uses-helm.ts";
+
+/** How long a `keelson adopt` request stays valid. A prune confirmation is valid for the same time. */
+const ADOPTION_VALID_MS = 3_600_000;
+
+/** What has run before the change. */
+interface Past {
+  /** The render that an upgrade would follow. Undefined if there is none of the package's release. */
+  readonly stored: Stored | undefined;
+  readonly ran: Render | undefined;
+  readonly isUpgrade: boolean;
+}
+
+/** The render of release manifests, which needs no program. */
+export function listedRender(found: IdentifiedPackage): Render {
+  return { ...detailsOf(found), objects: renderManifests(found), hooks: [] };
+}
+
+/**
+ * The renders to store for a package's files. Writes nothing.
+ *
+ * @throws KeelsonError `Refused` if the change needs `keelson adopt`
+ */
+export async function renderChange(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
+  const [outcomes, { addon }] = [await outcomesOf(change, programs), change];
+  return outcomes.map(({ render, ...outcome }) => {
+    const isNew = !outcome.isUpgrade || render.namespace !== lastRender(addon)?.details?.namespace;
+    return {
+      ...outcome,
+      render: isNew && addon.namespaceUid !== undefined ? { ...render, resetsNamespace: true } : render,
+    };
+  });
+}
+
+async function outcomesOf(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
+  const { found, addon, ports, client, signal, isPlan } = change;
+  const { stored, ran, isUpgrade } = await pastOf(change);
+  const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
+  const context = { client, signal, renders, overridden: ports.overridden, ...requestsOf(change) };
+  const isChart = usesHelm(found);
+  const returned =
+    isChart && ran?.adopted !== undefined && !isRefresh(change)
+      ? await returnToAdopted(ran, found, context)
+      : undefined;
+  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
+  const continues = ran !== undefined || (last !== undefined && hasLeftovers(change, last));
+  const keeping = { ...change, continues, isAccepted: context.accepted !== undefined };
+  const keep = (render: Render): Promise<Kept> => withKeptPasswords(render, renders, keeping);
+  if (returned !== undefined) return [{ render: (await keep(returned)).render, isUpgrade, hasRun: true }];
+  if (isChart && ran?.chart === undefined) {
+    const taken = await takeOver({ isInstalled: isUpgrade, isStored: isKnown(addon) }, found, context);
+    // The copy of what another tool runs has an input of its own, and is not made from the files.
+    const kept = async (each: Outcome): Promise<Outcome> =>
+      each.input === undefined ? { ...each, render: (await keep(each.render)).render } : each;
+    if (taken !== undefined) return Promise.all(taken.map(kept));
+  }
+  if (ran !== undefined) rejectEmptiedFiles(ran, found);
+  if (ran !== undefined) rejectEmptiedGenerators(ran, found);
+  const render = await withLiveValues(await keep(await renders.first(isUpgrade)), { ...change, isUpgrade }, context);
+  const isSame =
+    ran !== undefined &&
+    isUpgrade &&
+    !isUnfinished(stored) &&
+    differences([...ran.objects, ...ran.hooks], [...render.objects, ...render.hooks]).length === 0;
+  if (!isSame) return [{ render, isUpgrade }];
+  // A new id would run the package's Jobs again. The computed one could differ, because masking more values changes it.
+  return [
+    {
+      render: { ...render, id: ran.chart && renderId(ran), succeededJobs: ran.succeededJobs },
+      isUpgrade,
+      hasRun: true,
+    },
+  ];
+}
+
+/** Whether the state knows of an earlier installation whose objects may still have the package's label. */
+function isKnown({ renders, history }: Addon): boolean {
+  return (
+    renders.length > 0 && history.findLast(({ version }) => version.id !== NO_VERSION.id)?.version.id !== UNMANAGED.id
+  );
+}
+
+function isUnfinished(render: Stored | undefined): boolean {
+  return render !== undefined && render.hooksDone.pre + render.hooksDone.post < render.hooks.pre + render.hooks.post;
+}
+
+async function pastOf(change: Change): Promise<Past> {
+  const { addon, found, ports, client, signal } = change;
+  const stored = addon.isUninstalled === true ? undefined : precedingRender(change);
+  const ran = await loadRender(stored, ports.view.bodies, signal);
+  // If the state was lost, objects that run show that the install hooks have run.
+  if (stored === undefined || ran === undefined)
+    return { stored, ran, isUpgrade: addon.renders.length === 0 && isRunning(change) };
+  if (await isOtherRelease(ran, found, { client, signal, accepted: acceptedRelease(change) }))
+    return { stored: undefined, ran: undefined, isUpgrade: false };
+  // An upgrade would skip the post-install hooks that have not succeeded.
+  const isRepeated = stored.input === found.input && !stored.isUpgrade && isUnfinished(stored);
+  const isGone =
+    ran.isFailedInstall === true || (await isNamespaceLost(change, ran)) || (await isDeletedByRollback(change, ran));
+  return { stored, ran, isUpgrade: !isRepeated && !isGone };
+}
+
+/** The last render in the package's namespace. After a move to another namespace, it counts only while it still runs. */
+function precedingRender({ addon, found, ports: { view } }: Change): Stored | undefined {
+  const isHere = (render: Stored | undefined): boolean =>
+    render?.details?.namespace === found.descriptor.metadata.namespace;
+  if (isHere(lastRender(addon))) return lastRender(addon);
+  const former = addon.history.map(({ version }) => renderOf(addon, version.render)).findLast(isHere);
+  const runs = [...(former?.manifests.members.keys() ?? [])].some((key) => {
+    const [ref, live] = [parseRefKey(key), view.rowOf(key)?.live];
+    return (
+      ref.namespace === former?.details?.namespace &&
+      !holdsData(ref) &&
+      live !== undefined &&
+      live.terminating === undefined
+    );
+  });
+  return runs ? former : undefined;
+}
+
+/** Whether the package has a live object of a kind that an uninstall would delete. */
+function isRunning({ name, ports: { view } }: Change): boolean {
+  return [...view.situation.cluster.labelledAs(name)].some((key) => {
+    const live = view.rowOf(key)?.live;
+    return (
+      live?.hasApplyEntry === true && live.terminating === undefined && !holdsData(live.ref) && !live.isPruneDisabled
+    );
+  });
+}
+
+/**
+ * Checks the objects that the outcomes add to a package for other managers. A take-over has checked its own.
+ *
+ * @throws KeelsonError `Refused` if the package has to wait
+ */
+export async function checkAddedObjects(change: Change, outcomes: readonly Outcome[]): Promise<void> {
+  const { name, ports, client, signal } = change;
+  const [first] = outcomes;
+  const objects = outcomes.at(-1)?.render.objects ?? [];
+  const added = first?.isAdopted === true ? missingFrom(first.render.objects, objects) : objects;
+  const keyOf = await keysFor(added, client, signal);
+  const { members } = activeOf(change.addon).manifests;
+  const context = { client, signal, overridden: ports.overridden, ...requestsOf(change) };
+  await checkNewObjects(
+    name,
+    added.filter((object) => !members.has(keyOf(object))),
+    context,
+  );
+}
+
+/** What recent `keelson adopt` commands allow. */
+function requestsOf(change: Change): Pick<TakeOverContext, "accepted" | "ignoresManagers"> {
+  const { view, clock } = change.ports;
+  const at = view.control.packages?.get(change.name)?.ignoreManager;
+  return {
+    accepted: acceptedRelease(change),
+    ignoresManagers: at !== undefined && clock.now() - at < ADOPTION_VALID_MS,
+  };
+}
+
+/** The Helm revision that a recent `keelson adopt` has accepted. */
+function acceptedRelease({ name, ports: { view, clock } }: Change): string | undefined {
+  const adopt = view.control.packages?.get(name)?.adopt;
+  return adopt !== undefined && clock.now() - adopt.at < ADOPTION_VALID_MS ? adopt.release : undefined;
+}
+
+/**
+ * Whether the package was lost with its Namespace. Checks the objects again, because a restore may have ended since the last
+ * check. If the answer is unclear, only `keelson adopt` allows an upgrade.
+ */
+async function isNamespaceLost(change: Change, ran: Render): Promise<boolean> {
+  if (
+    ran.namespace !== lastRender(change.addon)?.details?.namespace ||
+    newNamespaceUid(change.ports, change.addon) === undefined
+  )
+    return false;
+  const { kind, doubt } = await fateOfNamespace(ran, change.addon.hookObjects, change);
+  if (doubt !== undefined && acceptedRelease(change) === undefined) {
+    const message = `${doubt}. Nothing was written: restore the rest, or upgrade without it with keelson adopt helm/${change.name}. For a new installation, delete what was restored`;
+    throw new KeelsonError("Refused", message);
+  }
+  return kind === "lost";
+}
+
+/**
+ * Whether a rollback to a revision without the chart has left nothing to upgrade: no object, apart from CRDs and Namespaces,
+ * and no volume. Hooks other than Jobs and Pods count too, because an installation would replace them.
+ */
+async function isDeletedByRollback(change: Change, ran: Render): Promise<boolean> {
+  if (isInstalled(activeOf(change.addon)) || ran.objects.some(isWithClaimTemplates)) return false;
+  const objects = ran.objects.filter(({ kind }) => kind !== "Namespace" && kind !== "CustomResourceDefinition");
+  const hooks = ran.hooks.filter(({ kind }) => kind !== "Job" && kind !== "Pod");
+  const located = [
+    ...(await mapInParallel(objects, (object) => locate(object, change))),
+    ...(await mapInParallel(hooks, (hook) => locateHook(hook, ran, change))),
+  ];
+  return objects.length > 0 && located.every(({ live }) => live === undefined);
+}
+
+/**
+ * Copies the live generated values of the objects that the package does not run yet. An installation also keeps those of its
+ * Secret hooks. If an uninstall has left data, the other values come from the last render of the same files.
+ *
+ * @throws KeelsonError `Refused` if a hook could set a password for the leftover volumes that no Secret has
+ */
+async function withLiveValues(
+  { render, alike }: Kept,
+  change: Change & { isUpgrade: boolean },
+  { renders, accepted }: TakeOverContext,
+): Promise<Render> {
+  const { name, addon, found, ports, isUpgrade, client, signal } = change;
+  const keyOf = await keysFor(render.objects, client, signal);
+  const objects = render.objects.filter((object) => {
+    const item = ports.view.state.inventory.get(keyOf(object));
+    return item?.addon !== name || item.removal !== undefined || item.member?.isGenerated !== true;
+  });
+  const hooks = isUpgrade ? [] : render.hooks.filter(({ kind }) => kind === "Secret");
+  const live = await liveSources(render, { objects, hooks }, change);
+  const last = addon.isUninstalled === true ? lastRender(addon) : undefined;
+  const isLeft = last !== undefined && hasLeftovers(change, last);
+  const stored = isLeft && last.input === found.input ? await loadRender(last, ports.view.bodies, signal) : undefined;
+  if (live.size === 0 && (stored === undefined || render.generated?.size === 0)) return render;
+  const twin = alike(await renders.again(isUpgrade));
+  const kept = withKeptValues(
+    stored === undefined ? render : withKeptValues(render, twin, storedSources(stored)),
+    twin,
+    live,
+  );
+  if (!isLeft || stored !== undefined || last.details?.volumes === undefined || addon.settings.skipsHooks) return kept;
+  const other = withKeptValues({ ...twin, generated: render.generated }, render, live);
+  if (differences(kept.hooks, other.hooks).length === 0) return kept;
+  if (accepted !== undefined) return inheriting(render, live);
+  const message = `the uninstall of package ${name} left its volumes and their generated passwords, and its input has changed since. Nothing was written: restore its earlier chart and values, delete the leftovers with keelson prune ${name}, or install it with new generated values with keelson adopt helm/${name}`;
+  throw new KeelsonError("Refused", message);
+}
+
+function hasLeftovers({ ports: { view } }: Change, { manifests, details }: Stored): boolean {
+  const isLeft = (key: string): boolean => view.rowOf(key)?.live !== undefined;
+  return (
+    (details?.volumes ?? []).some(isLeft) ||
+    [...manifests.members].some(([key, { isGenerated }]) => isGenerated === true && isLeft(key))
+  );
+}

@@ -1,0 +1,215 @@
+// The packages in this node's files, with their values from the cluster, and what they offer to the life cycle.
+import {
+  byIdentity,
+  identityOf,
+  type ManifestObject,
+  type ManifestSnapshot,
+  protectionsOf,
+} from "../../manifest/index.ts";
+import { type Digest, digestOf, PRUNE_ANNOTATION } from "../../object/index.ts";
+import {
+  type FoundPackage,
+  findPackages,
+  namedObjects,
+  namesOnlyOtherGroups,
+  protectsObject,
+  renderManifests,
+} from "../../source/index.ts";
+import { type Addon, renderOf, type Settings, type Source } from "../decide/index.ts";
+import { ChangingPackages } from "./changing-packages.ts";
+import { ClusterValues } from "./cluster-values.ts";
+import { type IdentifiedPackage, withStoredInput } from "./inputs.ts";
+import type { ReadCopy } from "./outdated-copies.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { activeRender, cachedRender, lastRender } from "./stored-render.ts";
+
+type InvalidPackage = Extract<FoundPackage, { kind: "invalid" }>;
+
+/** A package with its values from the cluster. */
+export type ResolvedPackage = IdentifiedPackage | InvalidPackage;
+
+/** What a package's files contribute to `Files`. */
+export interface Offer {
+  readonly source: Omit<Source, "overrides">;
+  readonly settings: Omit<Settings, "after" | "installAfter" | "rollsBack" | "rollbackAfterMs">;
+  /** It is equal on all nodes that have the same files, so it does not cover values from the cluster. */
+  readonly filesDigest: Digest;
+}
+
+interface Resolution {
+  readonly withValues: ResolvedPackage;
+  readonly renders: Addon["renders"] | undefined;
+  readonly found: ResolvedPackage;
+}
+
+/** A package's name, or its folder with a trailing slash if the name cannot be read. */
+export function nameOf({ name, folder }: FoundPackage): string {
+  return name ?? `${folder}/`;
+}
+
+/** The packages of the last snapshot. Nothing here reads the situation, which is built from {@link offers}. */
+export class PackageFiles {
+  readonly #ports: PackagesPorts;
+  readonly #values: ClusterValues;
+  readonly #changing: ChangingPackages;
+  #written: readonly FoundPackage[] = [];
+  #byName: ReadonlyMap<string, FoundPackage> = new Map();
+  readonly #resolutions: WeakMap<FoundPackage, Resolution> = new WeakMap();
+  readonly #offerOf: WeakMap<ResolvedPackage, Offer> = new WeakMap();
+  #offers: ReadonlyMap<string, Offer> = new Map();
+
+  constructor(ports: PackagesPorts) {
+    this.#ports = ports;
+    this.#values = new ClusterValues(ports);
+    // A single pass reads the directory only once, so it does not wait for the files to stop changing.
+    this.#changing = new ChangingPackages(ports.clock, ports.isSinglePass ? 0 : ports.settleMs);
+  }
+
+  /** The names of the installed packages, by folder. Such a folder stays a package while its descriptor is unreadable. */
+  get known(): ReadonlyMap<string, string> {
+    const { view } = this.#ports;
+    const known = new Map<string, string>();
+    for (const [name, addon] of view.state.addons) {
+      const { settings, source, next, adopted } = addon;
+      if (settings.folder === undefined || source?.plain !== undefined) continue;
+      const isLeaving =
+        lastRender(addon) !== undefined && addon.isUninstalled !== true && view.itemsOf(name).length > 0;
+      const isInstalled = (next ?? adopted ?? activeRender(addon)) !== undefined;
+      if (isInstalled || (isLeaving && !known.has(settings.folder))) known.set(settings.folder, name);
+    }
+    return known;
+  }
+
+  /** The packages as they are written, by folder. */
+  get written(): readonly FoundPackage[] {
+    return this.#written;
+  }
+
+  /** Milliseconds until the next changing package counts as completely written; undefined if none is changing. */
+  get settlesInMs(): number | undefined {
+    return this.#changing.settlesInMs;
+  }
+
+  /** It is the same map, with the same entries, for as long as nothing changes. */
+  get offers(): ReadonlyMap<string, Offer> {
+    const before = this.#offers;
+    const entries = [...this.#byName].map(([name, written]) => {
+      const found = this.resolve(written);
+      const offer = this.#offerOf.get(found) ?? this.#offer(found, written, before.get(name));
+      this.#offerOf.set(found, offer);
+      return [name, offer] as const;
+    });
+    if (entries.length !== before.size || entries.some(([name, offer]) => before.get(name) !== offer))
+      this.#offers = new Map(entries);
+    return this.#offers;
+  }
+
+  /** Takes the packages of a snapshot. If there are overrides, pass the overridden packages as `found`. */
+  async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
+    const packages = found ?? findPackages(snapshot, this.known);
+    await this.#values.add(packages, signal);
+    this.#written = packages;
+    // If two packages have the same name, the first one counts.
+    this.#byName = new Map(packages.toReversed().map((each) => [nameOf(each), each]));
+    this.#changing.take(packages, snapshot);
+    this.#values.keepOnly(packages);
+  }
+
+  foundOf(name: string): ResolvedPackage | undefined {
+    const written = this.#byName.get(name);
+    return written && this.resolve(written);
+  }
+
+  /** Adds a package's values from the cluster, and gives it the input that the state uses for its files. */
+  resolve(written: FoundPackage): ResolvedPackage {
+    const { state, control } = this.#ports.view;
+    const addon = state.addons.get(nameOf(written));
+    const refresh = control.packages?.get(nameOf(written))?.refresh;
+    const latest = addon && (renderOf(addon, addon.next) ?? lastRender(addon));
+    const isRefreshing = refresh !== undefined && refresh !== addon?.refreshed && refresh !== latest?.refresh;
+    const withValues = this.#values.resolve(written, isRefreshing ? undefined : latest?.details?.optionalValues);
+    const before = this.#resolutions.get(written);
+    if (before?.withValues === withValues && before.renders === addon?.renders) return before.found;
+    const found = withValues.kind === "valid" ? withStoredInput(withValues, addon) : withValues;
+    this.#resolutions.set(written, { withValues, renders: addon?.renders, found });
+    return found;
+  }
+
+  /** Whether a package's files or values may still be incomplete. */
+  isBeingWritten(name: string): boolean {
+    const [found, active] = [this.foundOf(name), activeRender(this.#ports.view.state.addons.get(name))];
+    return (
+      found !== undefined &&
+      this.#changing.isBeingWritten(found, active && { input: active.input, files: active.details?.files })
+    );
+  }
+
+  #offer(found: ResolvedPackage, written: FoundPackage, before: Offer | undefined): Offer {
+    const settings = settingsOf(written);
+    const annotations = written.kind === "valid" ? Object.entries(written.annotations ?? {}) : [];
+    const filesDigest = digestOf([written.input, settings, annotations.map(([key, { value }]) => [key, value]).sort()]);
+    const digest = digestOf([filesDigest, found.input]);
+    if (before?.source.digest === digest) return before;
+    if (found.kind === "invalid") {
+      const error = describeProblem(found.problems[0]);
+      return { filesDigest, settings, source: { digest, error, mentions: mentionsOf(written), protects: new Set() } };
+    }
+    const source = { digest, input: found.input, mentions: mentionsOf(found), protects: this.#protectedBy(found) };
+    return { filesDigest, settings, source };
+  }
+
+  /** The copies of other ConfigMaps and Secrets that the packages read. */
+  get copies(): readonly ReadCopy[] {
+    return this.written.flatMap((each) => this.#values.copiesOf(each));
+  }
+
+  /**
+   * The active objects that the files protect, found without a render. Only a new protection counts: if the active render has
+   * one that the object lacks, an override removes it, and will do so again.
+   */
+  #protectedBy(found: IdentifiedPackage): ReadonlySet<string> {
+    const { state, bodies } = this.#ports.view;
+    const stored = activeRender(state.addons.get(found.name));
+    const active = stored?.input === found.input ? undefined : cachedRender(stored, bodies)?.objects;
+    if (stored === undefined || active === undefined) return new Set();
+    const listed = byIdentity(renderManifests(found));
+    const isProtected = (object: ManifestObject): boolean => {
+      if (found.tree !== undefined) return protectsObject(found.tree, object, active);
+      const next = listed.get(identityOf(object));
+      return next !== undefined && protectionsOf(next).some((key) => !protectionsOf(object).includes(key));
+    };
+    // Files that mention an object end its protection, but a mention of its namesake must not.
+    const isMissing = (object: ManifestObject): boolean =>
+      found.tree === undefined ? !listed.has(identityOf(object)) : namesOnlyOtherGroups(found.tree, object);
+    const isStillProtected = (key: string, object: ManifestObject): boolean =>
+      state.inventory.get(key)?.isProtected === true && isMissing(object);
+    const keys = [...stored.manifests.members.keys()];
+    return new Set(
+      keys.filter((key, at) => active[at] && (isProtected(active[at]) || isStillProtected(key, active[at]))),
+    );
+  }
+}
+
+/** A problem with its place, on one line. */
+export function describeProblem(problem: InvalidPackage["problems"][number] | undefined): string {
+  if (problem === undefined) return "the package cannot be read";
+  return `${problem.file}${problem.line === undefined ? "" : `:${problem.line}`}: ${problem.message}`;
+}
+
+function settingsOf(found: FoundPackage): Offer["settings"] {
+  const { spec } = found.kind === "valid" ? found.descriptor : { spec: undefined };
+  return {
+    mode: spec?.mode ?? "Reconcile",
+    skipsHooks: spec?.hooks === "Skip",
+    folder: found.folder,
+    ...(found.kind === "valid" && found.annotations?.[PRUNE_ANNOTATION] !== undefined && { confirmsRemoval: true }),
+  };
+}
+
+/** The objects that a package's files name, each as `KIND NAME`. */
+function mentionsOf(found: FoundPackage): ReadonlySet<string> {
+  if (found.kind === "invalid") return new Set(found.mentions);
+  return new Set(
+    found.tree ? namedObjects(found.tree) : renderManifests(found).map(({ kind, name }) => `${kind} ${name}`),
+  );
+}

@@ -1,0 +1,312 @@
+// What the state says about a package in this node's files. Does no I/O.
+
+import { UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
+import type { HookRun, Render } from "../../history/index.ts";
+import type { ManifestObject, Problem } from "../../manifest/index.ts";
+import { groupVersionKindOf, type ObjectRef } from "../../object/index.ts";
+import {
+  chartOfPackage,
+  type FoundPackage,
+  keptValuesOf,
+  ownReleaseName,
+  packageProblem,
+  releaseOf,
+  renderManifests,
+  unreadWarnings,
+} from "../../source/index.ts";
+import {
+  type Addon,
+  type Attempt,
+  activeOf,
+  type HookPhase,
+  isChanging,
+  isRefreshPending,
+  isRejected,
+  owesHooks,
+  pinOf,
+  renderOf,
+  type Render as Stored,
+} from "../decide/index.ts";
+import type { PackageView } from "../desired/package-view.ts";
+import { explain } from "../explain/index.ts";
+import { describeHook, hooksOf, isDeleteHook, isTakeOver, runOf } from "../hooks/hooks.ts";
+import { eventOf } from "../store/rendered.ts";
+import { describeProblem, type ResolvedPackage } from "./package-files.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { namespaceUidOf } from "./recreated-namespace.ts";
+import type { StepFailure } from "./steps.ts";
+import { activeRender, cachedRender, inSettings, wantedVersion } from "./stored-render.ts";
+
+const EXPIRY_WARNING_MS = 30 * 86_400_000;
+/** After this time, a hook is reported as slow. If its Pod has still not started, Keelson also resumes reverting drift. */
+const SLOW_HOOK_MS = 10 * 60_000;
+const ORPHANING = {
+  state: "progressing",
+  message: "waiting until its objects are orphaned; a pause delays that",
+} as const;
+
+/** A package of the source, with its record. */
+export interface PackageFacts {
+  readonly ports: PackagesPorts;
+  readonly name: string;
+  readonly found: ResolvedPackage;
+  readonly addon: Addon | undefined;
+  readonly failure: Pick<StepFailure, "kind" | "message"> | undefined;
+  readonly isBeingWritten: boolean;
+}
+
+/** Which writes of a package's objects wait. */
+export interface Suspension {
+  /** No object is written before this time, in milliseconds since the epoch, apart from `crds/` and Namespaces. */
+  readonly until: number | undefined;
+  /**
+   * Drift in the chart's Secrets is not reverted, because its next render may look them up or has done so. The active render
+   * would restore the password that a user has replaced.
+   */
+  readonly keepsSecretEdits: boolean;
+}
+
+type Progress = Pick<PackageView, "state" | "message">;
+
+/**
+ * By mode and folder, because two packages with the same name share a render. A view with new objects counts as changed, and
+ * causes another pass.
+ */
+const objectsCache = new WeakMap<object, Map<string, readonly ManifestObject[]>>();
+
+/** The view of a package. `written` lacks the values from the cluster. */
+export function viewOf(written: FoundPackage, facts: PackageFacts): PackageView {
+  const { found, addon, ports } = facts;
+  const [stored, fitting] = [activeRender(addon), fittingRender(facts)];
+  const base = { name: facts.name, folder: found.folder, input: found.input, problems: [] };
+  if (found.kind === "valid" && found.descriptor.spec.mode === "Unmanaged") {
+    const isOrphaning = addon?.hookObjects !== undefined || ports.view.itemsOf(facts.name).length > 0;
+    return { ...base, objects: [], ...(isOrphaning ? ORPHANING : { state: "unmanaged" }) };
+  }
+  const [active, next] = [stored?.details, fitting === stored ? undefined : fitting?.details];
+  const view = {
+    ...base,
+    objects: objectsOf(written, fitting ?? stored, facts),
+    hook: startedHook(facts),
+    chart: (active ?? next)?.chart,
+    nextChart: (active && next?.chart) ?? (stored?.input === found.input ? undefined : chartOfPackage(found)),
+    release: written.kind === "valid" && ownReleaseName(written.descriptor) ? releaseOf(written.descriptor) : undefined,
+    annotations: written.kind === "valid" ? written.annotations : undefined,
+    blank: (next ?? active)?.blank?.map((file) => found.folder + file.slice((next ?? active)?.folder.length)),
+    expiresAt: active?.expiry?.at,
+    warnings: warningsOf(facts),
+  };
+  // A daemon waits for the files to stop changing. A command has waited already.
+  const problems = facts.isBeingWritten && !facts.ports.isSinglePass ? [] : problemsOf(facts);
+  if (problems.length === 0) return { ...view, ...progressOf(facts) };
+  return { ...view, state: "failed", problems, message: describeProblem(problems[0]), failedHook: failedHook(facts) };
+}
+
+/** For a package with a problem: the hook that has caused it, if any. */
+function failedHook(facts: PackageFacts): string | undefined {
+  const attempt = openAttempt(facts);
+  const stored = fittingRender(facts);
+  if (attempt?.failure === undefined || stored === undefined || errorOf(facts) !== undefined) return undefined;
+  return describeHook(cachedRender(stored, facts.ports.view.bodies), runOf(attempt, stored));
+}
+
+/** The stored render of this node's files. */
+function fittingRender({ ports, name, addon, found }: PackageFacts): Stored | undefined {
+  if (addon === undefined || found.kind !== "valid" || addon.source?.input !== found.input) return undefined;
+  return renderOf(addon, wantedVersion(ports.view, { name, addon })?.render ?? addon.adopted);
+}
+
+function objectsOf(
+  written: FoundPackage,
+  stored: Stored | undefined,
+  { ports, addon }: PackageFacts,
+): readonly ManifestObject[] {
+  const listed = written.kind === "valid" && written.tree === undefined ? written : undefined;
+  const mode = written.kind === "valid" ? written.descriptor.spec.mode : addon?.settings.mode;
+  const [source, key] = [listed ?? stored?.manifests, `${mode} ${written.folder}`];
+  const cache = source && objectsCache.get(source);
+  const known = cache?.get(key);
+  if (known !== undefined) return known;
+  const rendered = listed ? undefined : cachedRender(stored, ports.view.bodies)?.objects;
+  const objects = listed
+    ? renderManifests(listed)
+    : stored && rendered && inSettings(rendered, stored, { mode: mode ?? "Reconcile", folder: written.folder });
+  if (source !== undefined && objects !== undefined) objectsCache.set(source, new Map(cache).set(key, objects));
+  return objects ?? [];
+}
+
+function isPinned({ ports, name }: PackageFacts): boolean {
+  return pinOf(ports.view.situation, name) !== undefined;
+}
+
+/** The error of a step. Nothing is rendered during a pin, so another leader would not know of a render's error. */
+function errorOf(facts: PackageFacts): string | undefined {
+  const { kind, message } = facts.failure ?? {};
+  return kind === "apis" || (kind === "render" && isPinned(facts)) ? undefined : message;
+}
+
+/** The attempt of the hook that the files still need. */
+function openAttempt(facts: PackageFacts): Attempt | undefined {
+  const [attempt, render] = [facts.addon?.attempt, fittingRender(facts)];
+  const isOpen =
+    attempt !== undefined && attempt.render === render?.id && render.hooksDone[attempt.phase] === attempt.index;
+  return isOpen && !isDeleteHook(attempt) ? attempt : undefined;
+}
+
+function problemsOf(facts: PackageFacts): readonly Problem[] {
+  const { found, name, addon } = facts;
+  if (found.kind === "invalid") return found.problems;
+  // A failed hook no longer matters if a user has pinned a version, which runs no hooks.
+  const failed =
+    isPinned(facts) || addon?.settings.skipsHooks === true ? undefined : openAttempt(facts)?.failure?.message;
+  const message = errorOf(facts) ?? failed;
+  if (message === undefined) return [];
+  // The package's files are readable, so they cannot be hiding another add-on's objects. If a hook has failed, its own are known too.
+  const isRendered = fittingRender(facts) !== undefined;
+  return [
+    {
+      ...packageProblem(found.folder, { message }),
+      ...(isRendered && { holds: false }),
+      named: { kind: "Addon", name },
+    },
+  ];
+}
+
+/** Says only what the package knows. The reasons of the life cycle are explained by the status. */
+function progressOf(facts: PackageFacts): Progress {
+  const { ports, name, addon, isBeingWritten } = facts;
+  const fitting = fittingRender(facts);
+  const { stage } = explain(ports.view.choiceOf(name)?.reason ?? { kind: "current" }, { name });
+  const isActive = fitting !== undefined && fitting === activeRender(addon);
+  if (stage === "rolled-back" || stage === "waiting" || (stage === "paused" && !isActive))
+    return { state: "progressing" };
+  const override = fitting === undefined && !isPinned(facts) ? ports.invalidOverrideOf(name) : undefined;
+  if (override !== undefined) return { state: "progressing", message: `waiting for a fix of ${override}` };
+  const { run = addon && owedHook(addon, fitting), render = cachedRender(fitting, ports.view.bodies) } =
+    runningHook(facts) ?? {};
+  if (run !== undefined) {
+    // The stored attempt is all that is known of a hook. While the state cannot be stored, its Job may have ended long ago.
+    const isStale = ports.view.error !== undefined;
+    const hook = describeHook(render, run);
+    return {
+      state: "progressing",
+      message: isStale ? `waiting until the progress of ${hook} can be stored` : `waiting for ${hook}`,
+    };
+  }
+  if (isActive) return { state: "current" };
+  return { state: "rendering", ...(isBeingWritten && { message: "waiting until its files and values stop changing" }) };
+}
+
+function owedHook(addon: Addon, render: Stored | undefined): Pick<HookRun, "event" | "done"> | undefined {
+  if (render === undefined || addon.adopted !== undefined || addon.settings.skipsHooks) return undefined;
+  const isDeferred = addon.settings.mode === "EnsureExists" && render.isUpgrade;
+  const version = { ...activeOf(addon), render: render.id, isDeferred };
+  const phase = (["pre", "post"] satisfies HookPhase[]).find((each) => owesHooks(addon, version, each));
+  return phase && { event: eventOf(phase, render.isUpgrade), done: render.hooksDone[phase] };
+}
+
+function runningHook({
+  addon,
+  ports,
+}: PackageFacts): { run: HookRun; render: Render | undefined; attempt: Attempt } | undefined {
+  const attempt = addon?.attempt;
+  if (addon === undefined || attempt?.status !== "running" || isTakeOver(addon, attempt)) return undefined;
+  const stored = renderOf(addon, attempt.render);
+  return stored && { run: runOf(attempt, stored), render: cachedRender(stored, ports.view.bodies), attempt };
+}
+
+function startedHook(facts: PackageFacts): ObjectRef | undefined {
+  const { run, render } = runningHook(facts) ?? {};
+  const hook = run && hooksOf(render, run.event)[run.done];
+  if (hook === undefined || facts.ports.view.error !== undefined) return undefined;
+  const { group, kind } = groupVersionKindOf(hook);
+  return { group, kind, namespace: hook.namespace ?? render?.namespace ?? "", name: hook.name };
+}
+
+/** Undefined if none of the package's writes wait. */
+export function suspensionOf(facts: PackageFacts): Suspension | undefined {
+  const { addon, ports, name } = facts;
+  if (addon === undefined || isPinned(facts)) return undefined;
+  const { situation } = ports.view;
+  const [active, next, reason] = [
+    activeRender(addon),
+    renderOf(addon, addon.next),
+    ports.view.choiceOf(name)?.reason.kind,
+  ];
+  const isFollowed =
+    reason !== undefined && active?.details?.chart !== undefined && !isRejected(situation, { name, addon });
+  const [isRefresh, isWell] = [isRefreshPending(situation, { name, addon }), errorOf(facts) === undefined];
+  const isSoon = reason === "rendering" || reason === "paused" || (reason === "dependency" && isChanging(situation));
+  const isAboutToRender =
+    isFollowed && isWell && isSoon && addon.source?.input !== undefined && fittingRender(facts) === undefined;
+  // The render of a refresh must look up the objects as the user has left them.
+  const until =
+    isRefresh && isAboutToRender ? UNTIL_PACKAGE_PROCEEDS : isWell ? hookYieldsUntil(facts, addon) : undefined;
+  // Drift is reverted while an upgrade is stuck, but not while a refresh is.
+  const isUnderWay = isWell && next !== undefined && (openAttempt(facts)?.failures ?? 0) === 0;
+  // The first version of a take-over is a copy of what runs. Unless its Secrets are applied, the upgrade cannot prune them.
+  const isCopy = active?.details?.isFailedInstall !== undefined && addon.history.at(-1)?.wasApplied !== true;
+  const keepsSecretEdits = isFollowed && (isRefresh || isAboutToRender || (isUnderWay && !isCopy));
+  return until === undefined && !keepsSecretEdits ? undefined : { until, keepsSecretEdits };
+}
+
+/**
+ * A `pre-*` hook may scale a workload down or delete it, so drift stays until the last of them has ended. If a hook's Pod
+ * has not started after `SLOW_HOOK_MS`, it may need a missing object that Keelson would recreate.
+ */
+function hookYieldsUntil({ ports, name }: PackageFacts, addon: Addon): number | undefined {
+  const { attempt } = addon;
+  if (attempt === undefined || attempt.phase.startsWith("post") || isTakeOver(addon, attempt)) return undefined;
+  const isBetween =
+    attempt.status !== "failed" && attempt.failures === 0 && attempt.phase === "pre" && attempt.render === addon.next;
+  if (attempt.status !== "running" && !isBetween) return undefined;
+  if (attempt.pod === "started") return UNTIL_PACKAGE_PROCEEDS;
+  const now = ports.clock.now();
+  if (attempt.status !== "running")
+    return ports.view.choiceOf(name)?.reason.kind === "hooks" ? UNTIL_PACKAGE_PROCEEDS : undefined;
+  return now < attempt.startedAt + SLOW_HOOK_MS ? attempt.startedAt + SLOW_HOOK_MS : undefined;
+}
+
+function warningsOf(facts: PackageFacts): readonly string[] {
+  const { found, name, addon, failure, ports } = facts;
+  const [active, running, now] = [activeRender(addon)?.details, runningHook(facts), ports.clock.now()];
+  const warnings = [...(active?.warnings ?? []), ...unreadWarnings(found)];
+  for (const object of keptValuesOf(found))
+    warnings.push(
+      `the optional ${object} is gone, and its last values stay: restore it, or run keelson refresh ${name}`,
+    );
+  if (found.kind === "valid" && found.hasDueValues === true)
+    warnings.push(
+      `a targetPath of spec.valuesFrom is now applied last, which changes the chart's values at its next upgrade: check them, and run keelson refresh ${name}, which also replaces its generated values`,
+    );
+  if (running !== undefined && ports.view.error === undefined && now >= running.attempt.startedAt + SLOW_HOOK_MS)
+    warnings.push(
+      `${describeHook(running.render, running.run)} has not ended after 10 minutes: check its Pod, or get past it with hooks: Skip`,
+    );
+  warnings.push(...namespaceWarnings(facts));
+  if (failure?.kind === "apis")
+    warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${failure.message}`);
+  if (active?.needsRefresh === true)
+    warnings.push(
+      `the chart renders differently for the cluster's new version or APIs: run keelson refresh ${name}, which also replaces its generated values`,
+    );
+  if (active?.expiry !== undefined && active.expiry.at - now < EXPIRY_WARNING_MS) {
+    const day = new Date(active.expiry.at).toISOString().slice(0, 10);
+    warnings.push(
+      `the certificate in ${active.expiry.object} is valid until ${day}: replace it, or run keelson refresh ${name} if the chart generates it`,
+    );
+  }
+  return warnings;
+}
+
+function namespaceWarnings({ addon, name, ports }: PackageFacts): readonly string[] {
+  const [lost, active] = [addon?.lostNamespace, activeRender(addon)?.details];
+  if (addon === undefined || lost === undefined || addon.next !== undefined || active?.resetsNamespace === true)
+    return [];
+  if (lost.uid !== namespaceUidOf(ports, addon)) return [];
+  return [
+    lost.doubt === undefined
+      ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
+      : `${lost.doubt}: restore the rest, or the next upgrade needs a confirmation`,
+  ];
+}

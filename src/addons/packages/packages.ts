@@ -1,0 +1,396 @@
+import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
+import { type Digest, equalJson, haveSameItems } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import type { FoundPackage } from "../../source/index.ts";
+import {
+  type HookJob,
+  hasAcceptedFiles,
+  isUsable,
+  type Member,
+  type Named,
+  renderOf,
+  type State,
+  type Task,
+  wantedOf,
+} from "../decide/index.ts";
+import type { PackageView } from "../desired/package-view.ts";
+import { cleanupStep, disposableHooks } from "../hooks/cleanup.ts";
+import { jobOf } from "../hooks/hooks.ts";
+import { attemptStep, clearStep, isWrittenOrStuck, startStep } from "../hooks/steps.ts";
+import { apisDigest } from "../store/rendered.ts";
+import { ManagerWarnings } from "../take-over/manager-warnings.ts";
+import { CapabilityReader } from "./capabilities.ts";
+import { hasOtherValues } from "./live-values.ts";
+import { NewWebhooks } from "./new-webhooks.ts";
+import { nameOf, type Offer, PackageFiles, type ResolvedPackage } from "./package-files.ts";
+import { droppedAfterPause, type PackagePlan, type Planned, planOf } from "./package-plan.ts";
+import { type PackageFacts, type Suspension, suspensionOf, viewOf } from "./package-view.ts";
+import { passwordsOf } from "./passwords.ts";
+import type { PackagesPorts } from "./ports.ts";
+import { namespaceStep } from "./recreated-namespace.ts";
+import { RenderSteps } from "./render-steps.ts";
+import { Rotations } from "./rotations.ts";
+import type { Step } from "./step.ts";
+import { Steps } from "./steps.ts";
+import { activeRender, lastRender, loadRender } from "./stored-render.ts";
+
+/** How often the leader checks whether APIs were added, a back-off has ended or a hook has become slow. Needs no request. */
+const CHECK_MS = 2_000;
+/** How often it looks at APIs that have stopped changing. A change of a CRD or an APIService wakes the loop sooner. */
+const SETTLED_APIS_MS = 60_000;
+/** How often it checks whether the objects that a hook waits for are applied. */
+const WAIT_MS = 200;
+/** The check interval when idle. Short enough to warn about an expiring certificate. */
+const IDLE_MS = 3_600_000;
+const AWAITS_INSTALLATIONS = {
+  state: "rendering",
+  message: "its new webhooks wait for the packages that are being installed",
+} as const;
+
+/** The packages of an add-on set. It tells the life cycle what their files offer, and carries out the tasks that follow. */
+export class Packages {
+  /** The warnings about other managers, for plain add-ons too. */
+  readonly managers: ManagerWarnings;
+  readonly rotations: Rotations;
+  readonly #capabilities: CapabilityReader;
+  readonly #ports: PackagesPorts;
+  readonly #files: PackageFiles;
+  readonly #steps: Steps;
+  readonly #renders: RenderSteps;
+  readonly #webhooks: NewWebhooks;
+  #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
+  #views: readonly PackageView[] = [];
+  #jobs: ReadonlyMap<string, HookJob> = new Map();
+  #apis: Digest = "unknown";
+  #pollAt = 0;
+  /** Whether the APIs may have changed since the last poll, or were still changing then. */
+  #isPollDue = false;
+  /** Whether a hook has waited for objects or files in the last {@link run}. */
+  #isWaiting = false;
+  /** The packages whose stored render has the marks of a plan. */
+  readonly #marked: Set<string> = new Set();
+
+  constructor(ports: PackagesPorts) {
+    this.#ports = ports;
+    this.#capabilities = new CapabilityReader(ports.clock);
+    this.#files = new PackageFiles(ports);
+    this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
+    this.#renders = new RenderSteps(ports, this.#files, this.#capabilities);
+    this.rotations = new Rotations(ports, this.#files, () => this.#renders.programs());
+    this.managers = new ManagerWarnings(ports, () => this.#files.copies);
+    this.#webhooks = new NewWebhooks(ports, this.#steps);
+  }
+
+  /** The names of the installed packages, by folder. */
+  get known(): ReadonlyMap<string, string> {
+    return this.#files.known;
+  }
+
+  /** Takes the packages of a snapshot. If there are overrides, pass the overridden packages as `found`. */
+  take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
+    return this.#files.take(snapshot, signal, found);
+  }
+
+  /** What each package's files contribute to `Files`. It does not read the situation. */
+  get offers(): ReadonlyMap<string, Offer> {
+    return this.#files.offers;
+  }
+
+  /**
+   * The packages of the directory, by folder. If two packages have the same name, only the first has objects. An unchanged
+   * view keeps its identity.
+   */
+  get views(): readonly PackageView[] {
+    const waiting = new Set(Array.from(this.withheld, (key) => this.#ports.view.state.inventory.get(key)?.addon));
+    const before = new Map(this.#views.map((view) => [view.folder, view]));
+    const views = this.#files.written.map((written) => {
+      const [name, found] = [nameOf(written), this.#files.resolve(written)];
+      const own = viewOf(written, this.#factsOf(name, found));
+      const view = waiting.has(name) && own.state !== "failed" ? { ...own, ...AWAITS_INSTALLATIONS } : own;
+      return this.#files.foundOf(name) === found ? view : { ...view, objects: [] };
+    });
+    this.#views = views.map((view) => unlessEqual(view, before.get(view.folder)));
+    return this.#views;
+  }
+
+  /** No package is in the directory, and none is stored. */
+  get isEmpty(): boolean {
+    return this.#files.written.length + this.#all.length === 0;
+  }
+
+  /** See `ClusterView.jobs`. It is the same map for as long as nothing changes. */
+  get jobs(): ReadonlyMap<string, HookJob> {
+    const { view, clock } = this.#ports;
+    const jobs = this.#all.flatMap(({ name, addon: { attempt } }) => {
+      const job = attempt && jobOf(attempt, clock.now(), view.control.packages?.get(name)?.retry);
+      return job === undefined ? [] : [[name, job] as const];
+    });
+    if (!equalJson(jobs, [...this.#jobs])) this.#jobs = new Map(jobs);
+    return this.#jobs;
+  }
+
+  /** See `ClusterView.apis`. It changes only once the APIs have stopped changing. */
+  get apis(): Digest {
+    return this.#apis;
+  }
+
+  /** Whether a chart is rendered again if the cluster's version or APIs change. */
+  get readsCluster(): boolean {
+    return this.#all.some(({ addon }) => activeRender(addon)?.apis !== undefined);
+  }
+
+  /** The keys of the new webhook configurations that wait for other packages. */
+  get withheld(): ReadonlySet<string> {
+    return this.#webhooks.withheldIn(this.#all);
+  }
+
+  /** The packages whose writes wait, for a hook or a refresh. */
+  get suspensions(): ReadonlyMap<string, Suspension> {
+    const entries = this.#all.flatMap(({ name }) => {
+      const found = this.#files.foundOf(name) ?? { kind: "invalid", name, folder: "", input: "", problems: [] };
+      const suspension = suspensionOf(this.#factsOf(name, found));
+      return suspension === undefined ? [] : [[name, suspension] as const];
+    });
+    return new Map(entries);
+  }
+
+  /** Whether a step or a check of other managers is running, or a hook waits for objects to be applied. */
+  get isBusy(): boolean {
+    return this.#steps.running.size > 0 || this.isRendering || this.#isWaiting || this.managers.isReading;
+  }
+
+  /** Whether a step other than a hook is running. */
+  get isRendering(): boolean {
+    return this.renders.length > 0;
+  }
+
+  /** A promise for each running step other than a hook. None rejects. */
+  get renders(): readonly Promise<void>[] {
+    const steps = [...this.#steps.running.values()].flatMap(({ step, done }) => (step.kind === "hook" ? [] : done));
+    return [...steps, ...this.rotations.running];
+  }
+
+  /** How many steps have ended so far. */
+  get endedSteps(): number {
+    return this.#steps.ended;
+  }
+
+  /** Milliseconds after which {@link run} must be called again even if nothing changes. */
+  get againInMs(): number | undefined {
+    if (this.isEmpty) return this.managers.againInMs;
+    const { followsApis, intervalMs = SETTLED_APIS_MS } = this.#ports;
+    const follows = followsApis && this.readsCluster;
+    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (follows && this.#isPollDue);
+    const times = [
+      this.#isWaiting ? WAIT_MS : undefined,
+      polls ? CHECK_MS : IDLE_MS,
+      follows ? Math.max(CHECK_MS, Math.min(intervalMs, SETTLED_APIS_MS)) : undefined,
+      this.#files.settlesInMs,
+      this.#steps.retriesInMs,
+      this.rotations.againInMs,
+      this.managers.againInMs,
+    ];
+    return Math.max(1, Math.min(...times.filter((ms) => ms !== undefined)));
+  }
+
+  /** The changes that {@link preview} has found. */
+  get plans(): readonly PackagePlan[] {
+    return this.#all.flatMap(({ name }) => planOf(this.#plannedOf(name)) ?? []);
+  }
+
+  /** A package of this node's files, with its values from the cluster. */
+  foundOf(name: string): ResolvedPackage | undefined {
+    return this.#files.foundOf(name);
+  }
+
+  /** See `Leader.isComplete`. */
+  isComplete(name: string): boolean {
+    return !this.#files.isBeingWritten(name) && this.#ports.invalidOverrideOf(name) === undefined;
+  }
+
+  /** Whether an upgrade has no reason to wait for this object of the active version. */
+  isWrittenOrStuck(key: string): boolean {
+    return isWrittenOrStuck(this.#ports.view.rowOf(key));
+  }
+
+  /** See `ClusterView.hasOtherValues`. */
+  hasOtherValues(key: string, member: Member): boolean {
+    const { view } = this.#ports;
+    return member.isGenerated === true && hasOtherValues(view.state, [key, member], view.rowOf(key)?.live);
+  }
+
+  /** Why a package's last render or hook has failed, also after its removal. */
+  errorOf(name: string): string | undefined {
+    const failure = this.#steps.failureOf(name);
+    const attempt = this.#ports.view.state.addons.get(name)?.attempt;
+    const failed = attempt?.status === "cleared" ? undefined : attempt?.failure?.message;
+    return (failure?.kind === "apis" ? undefined : failure?.message) ?? failed;
+  }
+
+  /** The keys of the generated Secrets to keep, because the package's leftover volumes may need them. */
+  passwordsOf(name: string): ReadonlySet<string> {
+    const { view } = this.#ports;
+    const addon = view.state.addons.get(name);
+    return addon === undefined ? new Set() : passwordsOf(addon, view.itemsOf(name));
+  }
+
+  /** For a plan: the hook objects that the removal of a package may delete, each as `Secret db`. */
+  disposableHooks(name: string): readonly string[] {
+    return disposableHooks(this.#ports, name);
+  }
+
+  /** For a plan: the objects that a paused kustomization's upgrade would remove. For a chart, {@link plans} lists them. */
+  droppedBy(name: string): readonly ManifestObject[] {
+    const planned = this.#plannedOf(name);
+    return planned.preview?.outcomes.at(-1)?.render.chart === undefined ? droppedAfterPause(planned) : [];
+  }
+
+  /** Whether a chart may check `.Capabilities` for one of these API groups. If so, a new group needs a new render. */
+  async mayAskFor(name: string, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
+    const [found, addon] = [this.#files.foundOf(name), this.#ports.view.state.addons.get(name)];
+    const render = addon && (renderOf(addon, addon.next) ?? activeRender(addon));
+    if (found?.kind !== "valid" || render?.apis === undefined) return false;
+    return (await this.#renders.programs()).mayAskFor(found, groups, signal);
+  }
+
+  /** Reads the cluster's version and APIs now, without waiting for them to stop changing. */
+  async readApis(term: Term): Promise<void> {
+    await this.#capabilities.read(term);
+    await this.#poll(term);
+  }
+
+  /** Starts the tasks in the background, continues the stored attempts, and does the upkeep that is due. */
+  run(tasks: readonly Task[], term: Term): void {
+    const { view, followsApis, isSinglePass } = this.#ports;
+    this.#steps.review();
+    this.#isWaiting = false;
+    this.managers.follow(term);
+    this.rotations.follow(term);
+    if (this.isEmpty || !isUsable(view.situation)) return;
+    if (followsApis && !isSinglePass && this.readsCluster) this.#pollIfDue(term);
+    const byName = new Map(tasks.map((task) => [task.addon, task]));
+    const due = new Map(this.#all.map((subject) => [subject.name, this.#stepsOf(subject, byName.get(subject.name))]));
+    // A render's error stays through a pause or a wait, until the files change.
+    this.#steps.forget(
+      (name, { kind, id }) => kind !== "render" && due.get(name)?.some((step) => step.id === id) !== true,
+    );
+    for (const [name, steps] of due) {
+      const step = steps.find((each) => this.#steps.canStart(name, each));
+      if (step !== undefined) void this.#steps.start(name, step, term);
+    }
+  }
+
+  /** For a plan: makes the renders that are due and adds them to the view's state. */
+  async preview(term: Term): Promise<void> {
+    const { view } = this.#ports;
+    this.#renders.isPlan = true;
+    const previewOne = async (subject: Named): Promise<void> => {
+      const render = view.choiceOf(subject.name)?.render;
+      const step =
+        (render && render.purpose !== "apis" ? this.#renders.stepFor(render) : undefined) ??
+        this.#renders.syncStep(subject);
+      await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
+    };
+    this.rotations.follow(term);
+    await Promise.all(this.rotations.running);
+    if (isUsable(view.situation)) await Promise.all(this.#all.map(previewOne));
+  }
+
+  /** The records of all packages, also of removed ones. */
+  get #all(): readonly Named[] {
+    const { addons } = this.#ports.view.state;
+    if (this.#records?.addons !== addons) {
+      const all = [...addons].filter(
+        ([, { settings, renders }]) => settings.folder !== undefined || renders.length > 0,
+      );
+      this.#records = { addons, all: all.map(([name, addon]) => ({ name, addon })) };
+    }
+    return this.#records.all;
+  }
+
+  /** The steps that are due, in their order. A later one runs while an earlier one is delayed after a failure. */
+  #stepsOf(subject: Named, task: Task | undefined): readonly Step[] {
+    const [{ name, addon }, ports] = [subject, this.#ports];
+    const { attempt } = addon;
+    // A `lookup` may need the objects of a dependency, which did not exist during the plan.
+    if (this.#renders.previews.has(name) && ports.view.choiceOf(name)?.reason.kind === "dependency")
+      this.#renders.previews.delete(name);
+    const sync = hasAcceptedFiles(ports.view.situation) ? this.#renders.syncStep(subject) : undefined;
+    const render = task?.kind === "render" ? this.#renders.stepFor(task.request) : undefined;
+    let hook = task?.kind === "delete-job" && attempt !== undefined ? clearStep(attempt) : undefined;
+    if (task?.kind === "start-hook") hook = startStep({ name, ports }, task.hook, this.#files.isBeingWritten(name));
+    else if (attempt?.status === "running") hook = attemptStep({ name, ports }, attempt);
+    const isHeld = ["paused", "pinned", "invalid-request"].includes(ports.view.choiceOf(name)?.reason.kind ?? "");
+    this.#isWaiting ||= hook === undefined && !isHeld && (task?.kind === "start-hook" || attempt?.status === "running");
+    const upkeep =
+      task === undefined || task.kind === "render" ? [namespaceStep(ports, subject), cleanupStep(ports, subject)] : [];
+    return [sync, hook, render, ...upkeep].filter((step) => step !== undefined);
+  }
+
+  /** Marks the generated fields of a stored render whose hooks have not ended, and loads what the plan compares it with. */
+  async #markStored({ name, addon }: Named, term: Term): Promise<void> {
+    const { view } = this.#ports;
+    const [found, stored] = [
+      this.#files.foundOf(name),
+      renderOf(addon, wantedOf(view.situation, { name, addon })?.render),
+    ];
+    await loadRender(lastRender(this.#ports.stored().addons.get(name)), view.bodies, term.signal);
+    if (found?.kind !== "valid" || stored?.details?.chart === undefined || this.#renders.previews.has(name)) return;
+    if (this.#marked.has(name) || (stored.id !== addon.next && stored.hooksDone.post >= stored.hooks.post)) return;
+    this.#marked.add(name);
+    const render = await loadRender(stored, view.bodies, term.signal);
+    const marked = render && (await (await this.#renders.programs()).withGeneratedFields(render, found, term));
+    view.bodies.add([...(marked?.hooks ?? []), ...(stored.id === addon.next ? (marked?.objects ?? []) : [])]);
+  }
+
+  /** Polls in the background, at most once a second. Wakes the loop if another poll must follow. */
+  #pollIfDue(term: Term): void {
+    const { clock, onChange } = this.#ports;
+    this.#isPollDue = clock.monotonic() < this.#pollAt;
+    if (this.#isPollDue) return;
+    this.#pollAt = clock.monotonic() + CHECK_MS / 2;
+    const again = (): void => {
+      this.#isPollDue = true;
+      if (!term.signal.aborted) onChange();
+    };
+    // The engine reports an API server that does not respond.
+    this.#poll(term).then(() => this.#capabilities.settled === undefined && again(), again);
+  }
+
+  async #poll(term: Term): Promise<void> {
+    await this.#capabilities.poll(term);
+    const { settled } = this.#capabilities;
+    if (settled === undefined || apisDigest(settled) === this.#apis) return;
+    this.#apis = apisDigest(settled);
+    this.#ports.onChange();
+  }
+
+  #factsOf(name: string, found: ResolvedPackage): PackageFacts {
+    const ports = this.#ports;
+    const failure = this.#steps.failureOf(name) ?? this.rotations.failureOf(name);
+    return {
+      ports,
+      name,
+      found,
+      failure,
+      addon: ports.view.state.addons.get(name),
+      isBeingWritten: this.#files.isBeingWritten(name),
+    };
+  }
+
+  #plannedOf(name: string): Planned {
+    const [found, preview] = [this.#files.foundOf(name), this.#renders.previews.get(name)];
+    return { ports: this.#ports, name, found, preview, hasFailed: this.#steps.failureOf(name) !== undefined };
+  }
+
+  #inputsOf(name: string): string {
+    const [found, requests] = [this.#files.foundOf(name), this.#ports.view.control.packages?.get(name)];
+    const files = [found?.kind === "valid" ? found.legacyInput : undefined, found?.input, found?.folder];
+    return [...files, requests?.refresh, requests?.retry, requests?.adopt?.at, requests?.ignoreManager].join();
+  }
+}
+
+function unlessEqual(view: PackageView, before: PackageView | undefined): PackageView {
+  const summary = (each: PackageView): string => JSON.stringify({ ...each, objects: [] });
+  return before && haveSameItems(before.objects, view.objects) && summary(before) === summary(view) ? before : view;
+}

@@ -1,0 +1,61 @@
+// Tells whether a package has data, and which of its Secrets must stay for that. Volumes survive an uninstall, an upgrade or a
+// rollback, and their data is useless without the password.
+import { ownedClaims } from "../../engine/index.ts";
+import type { Render } from "../../history/index.ts";
+import type { ManifestObject } from "../../manifest/index.ts";
+import { groupVersionKindOf, isCustomResource, parseRefKey } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { type Addon, activeOf, type Item, renderOf } from "../decide/index.ts";
+import { isVolume, storesVolumes } from "../store/rendered.ts";
+import { activeRender, lastRender } from "./stored-render.ts";
+
+const CLAIM_TEMPLATE = /(?<!"ephemeral":\{)"volumeClaimTemplates?":\[?\{"/;
+
+/** Whether a render declares a claim or a claim template, also in a hook or a custom resource. Pure. */
+export function declaresData({ objects, hooks }: Pick<Render, "objects" | "hooks">): boolean {
+  const hasTemplate = (object: ManifestObject): boolean =>
+    isCustomResource(groupVersionKindOf(object)) && CLAIM_TEMPLATE.test(object.body);
+  return [...objects, ...hooks].some((object) => isVolume(object) || hasTemplate(object));
+}
+
+/** Whether the version that ran last has a volume, or one of its objects owns a claim. In doubt it does. */
+export async function ownsData(addon: Addon, { client, signal }: Term): Promise<boolean> {
+  const render = lastRender(addon);
+  if (render === undefined || storesVolumes(render)) return render !== undefined;
+  const owners = [...render.manifests.members].flatMap(([key, { role }]) =>
+    role === "workload" || isCustomResource(parseRefKey(key)) ? parseRefKey(key) : [],
+  );
+  return owners.length > 0 && (await ownedClaims({ client }, owners, signal)).size > 0;
+}
+
+/** Whether a package has data, and a chart that may generate passwords. */
+export async function hasPasswordsForData(addon: Addon, term: Term): Promise<boolean> {
+  const render = lastRender(addon);
+  if (render?.details?.passwords !== undefined) return true;
+  return render?.details?.chart !== undefined && ownsData(addon, term);
+}
+
+/**
+ * The keys of the generated Secrets that a package with data has removed. A Secret without a password, such as a certificate,
+ * stays only with a volume that was removed too. Any stays if its last version has expired. Pure.
+ */
+export function passwordsOf(addon: Addon, items: readonly (readonly [key: string, item: Item])[]): ReadonlySet<string> {
+  const active = activeOf(addon).manifests.members;
+  const isNeeded = (key: string): boolean => {
+    const last = addon.history.findLast(({ version }) => version.manifests.members.has(key));
+    const render = renderOf(addon, last?.version.render);
+    if (render === undefined || render.details?.volumes?.some((volume) => !active.has(volume)) === true) return true;
+    const passwords = render.details?.passwords;
+    if (passwords !== undefined) return Object.keys(passwords).some((id) => id.startsWith(`${key} `));
+    return storesVolumes(render) || activeRender(addon)?.details?.passwords !== undefined;
+  };
+  const secrets = items.filter(
+    ([key, { removal, member }]) => removal !== undefined && member?.isGenerated === true && isSecretKey(key),
+  );
+  return new Set(secrets.map(([key]) => key).filter(isNeeded));
+}
+
+/** Whether a key is that of a Secret. */
+export function isSecretKey(key: string): boolean {
+  return key.startsWith("Secret/");
+}

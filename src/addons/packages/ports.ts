@@ -1,0 +1,46 @@
+import type { Clock } from "../../async/index.ts";
+import type { Engine } from "../../engine/index.ts";
+import type { KubeReader } from "../../kube/index.ts";
+import type { Logger } from "../../log/index.ts";
+import type { RenderSettings } from "../../render/index.ts";
+import type { SetNames } from "../config-maps/identity.ts";
+import type { SetView } from "../cycle/view.ts";
+import type { State } from "../decide/index.ts";
+import type { FailureKeeper } from "../health/failure-keeper.ts";
+import type { HookWriter } from "../hooks/objects.ts";
+import type { DryRunContext } from "../take-over/dry-run.ts";
+
+/** The dependencies of `Packages`. */
+export interface PackagesPorts {
+  readonly view: SetView;
+  /** The state that is stored in the cluster. It differs from that of the view during a plan. */
+  readonly stored: () => State;
+  readonly engine: Pick<
+    Engine,
+    "object" | "objects" | "desired" | "health" | "statusOfObject" | "isAddonPaused" | "sync"
+  >;
+  readonly client: KubeReader;
+  readonly clock: Clock;
+  readonly log: Logger;
+  /** Ends all watches. */
+  readonly signal: AbortSignal;
+  readonly names: SetNames;
+  /** Appends to the journal. */
+  readonly note: HookWriter["note"];
+  readonly failures: Pick<FailureKeeper, "watchHook">;
+  readonly render: RenderSettings;
+  readonly intervalMs: number | undefined;
+  /** True if Keelson reconciles once and exits. A failed step is then not retried, and nothing is watched. */
+  readonly isSinglePass: boolean;
+  /** How long a package's files must stay unchanged before they count as completely written (`--prune-settle`). */
+  readonly settleMs: number;
+  /** Whether charts are rendered again when the cluster's version or APIs change. */
+  readonly followsApis: boolean;
+  /** False if pruning is off. The hook objects of a removed package then stay. */
+  readonly prunes: boolean;
+  readonly overridden: DryRunContext["overridden"];
+  /** The override file that must be fixed before this package is rendered. */
+  readonly invalidOverrideOf: (name: string) => string | undefined;
+  /** Called when a step has ended, or a value from the cluster has changed. */
+  readonly onChange: () => void;
+}

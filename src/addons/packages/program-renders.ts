@@ -1,0 +1,251 @@
+import { setTimeout } from "node:timers/promises";
+import { isKeelsonError } from "../../errors/index.ts";
+import type { Render } from "../../history/index.ts";
+import { type Identity, identityOf, type ManifestObject } from "../../manifest/index.ts";
+import { digestOf, haveSameItems, isSecret, MASKED_ANNOTATION } from "../../object/index.ts";
+import {
+  differences,
+  firstExpiry,
+  type Rendered,
+  Renderer,
+  type RenderSettings,
+  runProbes,
+  type Shapes,
+  shapesOf,
+  withAdditions,
+  withGenerated,
+} from "../../render/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { inputPartsOf, type ValidPackage } from "../../source/index.ts";
+import type { Renders } from "../take-over/candidate.ts";
+import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
+import { blankGeneratorFiles } from "./emptied-files.ts";
+import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { usesHelm } from "./uses-helm.ts";
+
+const NO_SECRETS = digestOf([]);
+
+/** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
+type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
+
+/** A render, and whether the chart called `lookup` while rendering. */
+interface Attempt {
+  readonly render: Render;
+  readonly looksUp: boolean;
+  readonly mayGenerate: boolean;
+  readonly second: Rendered["second"];
+}
+
+type Output = Pick<Render, "objects" | "hooks">;
+
+/** Renders packages with Helm or kustomize. Writes nothing. */
+export class ProgramRenders {
+  readonly #renderer: Renderer;
+  readonly #capabilities: CapabilityReader;
+
+  constructor(settings: RenderSettings, capabilities: CapabilityReader) {
+    this.#renderer = new Renderer(settings);
+    this.#capabilities = capabilities;
+  }
+
+  /**
+   * For a plan: marks the fields with generated values in a stored render, by comparing it with a new one. The objects keep
+   * their values and digests, because those will be applied. Marks nothing if the new render fails.
+   */
+  async withGeneratedFields(stored: Render, found: ValidPackage, term: Term): Promise<Render> {
+    const attempt = await this.#render(found, stored.isUpgrade === true, { ...term, previous: stored.objects }).catch(
+      ignoreFailedRender,
+    );
+    if (attempt === undefined) return stored;
+    const marked = (own: Render["objects"], twins: Render["objects"]): Render["objects"] =>
+      withGenerated(own, twins).map((each) =>
+        each.generated ? { ...each, generated: { ...each.generated, digest: each.digest } } : each,
+      );
+    return {
+      ...stored,
+      hooks: marked(stored.hooks, attempt.render.hooks),
+      objects: marked(stored.objects, attempt.render.objects),
+    };
+  }
+
+  /** Masks each field of the render that depends on the package's secret values. Nothing else changes. */
+  async masked(render: Render, found: IdentifiedPackage, { client, signal }: Term): Promise<Render> {
+    const { secrets, objects, hooks, isUpgrade = false } = render;
+    // A render with masked objects but no `secrets` digest is from an earlier Keelson release. Upgrading Keelson must not
+    // run Helm or kustomize. So do not render it again, and only search its objects for the secret values.
+    const isSearchOnly = secrets === undefined && [...objects, ...hooks].some(isMasked);
+    const masked = await this.#renderer.masked(render, found, { client, isUpgrade, isSearchOnly, signal });
+    return { ...masked, secrets: found.secrets };
+  }
+
+  /** Whether a chart may check `.Capabilities` for APIs of these groups. */
+  mayAskFor(found: ValidPackage, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
+    return this.#renderer.mayAskFor(found, groups, signal);
+  }
+
+  /** Updates the active render after the cluster's version or APIs have changed. Keeps all generated values. */
+  async automatic(active: Render, found: IdentifiedPackage, term: Term): Promise<Render> {
+    const [before, capabilities] = [active.capabilities, await this.#capabilities.read(term)];
+    if (before?.version === capabilities.version && !hasLostApis(before, capabilities)) {
+      const groups = this.#capabilities.groupsAddedSince(before);
+      const unavailable = before.unavailable.filter((group) => capabilities.unavailable.includes(group));
+      // Also check the API groups that were unavailable and have recovered. `groups` lists only groups with new kinds, and
+      // may miss them: during the outage, discovery may have reported their kinds from its cache.
+      const recovered = before.unavailable
+        .filter((group) => !unavailable.includes(group))
+        .map((each) => each.replace(/\/.*/, ""));
+      if (!(await this.#renderer.mayAskFor(found, [...groups, ...recovered], term.signal)))
+        return { ...active, capabilities: { ...capabilities, unavailable } };
+    }
+    const isUpgrade = active.isUpgrade === true;
+    const context = { ...term, previous: active.objects };
+    const { render, looksUp } = await this.#render(found, isUpgrade, context);
+    const changed = differences(active.objects, render.objects);
+    const rendered = new Set(render.objects.map(identityOf));
+    // Drop the objects whose API was removed: the API server has already deleted them.
+    const isGone = (object: Render["objects"][number]): boolean =>
+      !rendered.has(identityOf(object)) && this.#capabilities.lacks(object);
+    const remaining = active.objects.filter((object) => !isGone(object));
+    const { kept, added } = withAdditions(remaining, render.objects);
+    const needsTwin = looksUp ? added.length > 0 : changed.length > 0;
+    const twin = needsTwin ? await this.#again(found, isUpgrade, context) : render;
+    const generated = differences(render.objects, twin.objects);
+    // Earlier Keelson releases computed some values differently: they dropped nulls in overrides, and applied `targetPath`
+    // in list order. If that affects this package, do not switch to the new render. The corrected values must wait for the
+    // package's next upgrade.
+    const hasOtherValues =
+      (found.input !== found.merged && found.descriptor.unsetValues !== undefined) || found.hasDueValues === true;
+    if (changed.length > 0 && !looksUp && generated.length === 0 && !hasOtherValues) {
+      const omits = remaining.some((each) => !rendered.has(identityOf(each)));
+      const { id, hooks, succeededJobs } = active;
+      return {
+        ...render,
+        id,
+        hooks,
+        succeededJobs,
+        generated: new Set(),
+        holdsRemovals: active.holdsRemovals === true || omits,
+      };
+    }
+    const isAddable = added.every((each) => twin.objects.some(({ digest }) => digest === each.digest));
+    const objects = isAddable ? [...kept, ...added] : kept;
+    // Collect the changes in the new render that are not applied, to report that the chart needs `keelson refresh`. Skip
+    // this if the chart calls `lookup`: its output may differ only because `lookup` finds the chart's installed objects.
+    const ignored = looksUp ? [] : differences(objects, render.objects).filter((field) => !generated.includes(field));
+    return {
+      ...active,
+      objects: haveSameItems(objects, active.objects) ? active.objects : objects,
+      capabilities: render.capabilities,
+      needsRefresh: !isAddable || ignored.length > 0,
+      // Also hold the package's prunes if the active render may be missing objects because discovery was incomplete.
+      holdsRemovals: active.holdsRemovals === true || (!isAddable && before?.unavailable.length !== 0),
+    };
+  }
+
+  /** The renders of a package's current input. For a plan, their objects list the fields that have generated values. */
+  rendersOf(found: IdentifiedPackage, options: RenderContext & { readonly isPlan: boolean }): Renders {
+    const firsts = new Map<boolean, Promise<Render>>();
+    const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
+      const { render, looksUp, mayGenerate, second } = await this.#render(found, isUpgrade, options);
+      const all = [...render.objects, ...render.hooks];
+      const needsTwin = options.isPlan ? render.chart !== undefined : mayGenerate && (second !== undefined || !looksUp);
+      const twin = needsTwin
+        ? (second ?? (await this.#render(found, isUpgrade, { ...options, previous: render.objects })).render)
+        : render;
+      const secrets = all.filter(({ kind }) => kind === "Secret");
+      // With `lookup`, the chart reuses the live values, so two renders differ only if one of them has no cluster.
+      const fresh =
+        looksUp && secrets.length > 0
+          ? ((await this.#withoutCluster(found, { ...options, previous: render.objects })) ?? {
+              objects: [],
+              hooks: [],
+            })
+          : render;
+      // The renderer has masked what depends on a looked-up Secret or on chance, so no twin is needed to find that.
+      const masked = looksUp ? all.filter(isMasked).map(identityOf) : [];
+      const generated = new Set([...differing(all, twin), ...differing(secrets, fresh), ...masked]);
+      if (!options.isPlan) return { ...render, generated };
+      return {
+        ...render,
+        generated,
+        objects: withGenerated(render.objects, twin.objects),
+        hooks: withGenerated(render.hooks, twin.hooks),
+      };
+    };
+    const first = (isUpgrade: boolean): Promise<Render> => {
+      const render = firsts.get(isUpgrade) ?? renderFirst(isUpgrade);
+      firsts.set(isUpgrade, render);
+      return render;
+    };
+    const again = (isUpgrade: boolean): Promise<Render> => this.#again(found, isUpgrade, options);
+    return { renderer: this.#renderer, first, again, shapes: (render) => this.#shapes(found, render, options) };
+  }
+
+  async #shapes(found: IdentifiedPackage, render: Render, { client, signal }: Term): Promise<Shapes> {
+    const { objects: previous, hooks, generated, isUpgrade = false } = render;
+    const secrets = [...hooks, ...previous].filter((each) => isSecret(each) && generated?.has(identityOf(each)));
+    const context = { client, signal, previous };
+    const probes = await runProbes(found, { ...context, renderer: this.#renderer, secrets, isUpgrade });
+    return shapesOf(probes ?? { base: render, random: await this.#again(found, isUpgrade, context), isInexact: true });
+  }
+
+  /** Renders an installation in which `lookup` finds nothing. Undefined if that render fails. */
+  #withoutCluster(found: ValidPackage, { signal, previous }: RenderContext): Promise<Output | undefined> {
+    return this.#renderer.render(found, { previous }, signal).catch(ignoreFailedRender);
+  }
+
+  async #again(found: ValidPackage, isUpgrade: boolean, term: RenderContext): Promise<Render> {
+    await setTimeout(1_000 - (Date.now() % 1_000));
+    return (await this.#render(found, isUpgrade, term)).render;
+  }
+
+  async #render(found: IdentifiedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
+    const { client, signal, previous } = term;
+    // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
+    const before = usesHelm(found) ? await this.#capabilities.read(term) : undefined;
+    const { traits, second, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
+    const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
+    const capabilities = before &&
+      after && {
+        ...withApis(before, traits?.promised ?? []),
+        unavailable: [...new Set([...before.unavailable, ...after.unavailable])],
+      };
+    // Masked objects without a digest would look like an earlier release's render: see `masked`.
+    const none = [...rendered.objects, ...rendered.hooks].some(isMasked) ? NO_SECRETS : undefined;
+    const { secrets = none } = found;
+    const details = {
+      ...detailsOf(found),
+      secrets,
+      isUpgrade,
+      capabilities,
+      parts: inputPartsOf(found),
+      ...(found.descriptor.spec.kustomize !== undefined && { blank: blankGeneratorFiles(found) }),
+    };
+    return {
+      render: { ...rendered, ...details, expiry: firstExpiry(rendered.objects) },
+      looksUp: traits?.looksUp === true,
+      mayGenerate: traits?.mayGenerate === true,
+      second,
+    };
+  }
+}
+
+/** The identities of the objects that have other content in another render. */
+function differing(objects: readonly ManifestObject[], twin: Output): readonly Identity[] {
+  const others = [...twin.objects, ...twin.hooks];
+  const bodies = new Set(others.map(({ body }) => body));
+  // The bodies also differ if only one of the two renders has masks.
+  const isEqual = (object: ManifestObject): boolean =>
+    bodies.has(object.body) ||
+    others.some((other) => identityOf(other) === identityOf(object) && differences([object], [other]).length === 0);
+  return objects.filter((object) => !isEqual(object)).map(identityOf);
+}
+
+/** A `catch` handler for a render that may fail. Rethrows an abort, and any error that indicates a bug. */
+function ignoreFailedRender(error: unknown): undefined {
+  if (!isKeelsonError(error) || error.code === "Aborted") throw error;
+}
+
+function isMasked({ annotations }: ManifestObject): boolean {
+  return MASKED_ANNOTATION in annotations;
+}

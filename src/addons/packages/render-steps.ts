@@ -1,0 +1,206 @@
+// Makes the renders that the life cycle asks for, and stores them.
+
+import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
+import type { Render } from "../../history/index.ts";
+import { identityOf } from "../../manifest/index.ts";
+import { equalJson, haveSameItems } from "../../object/index.ts";
+import {
+  type Named,
+  type Rendered,
+  type RenderRequest,
+  renderOf,
+  type Render as Stored,
+  withRenders,
+} from "../decide/index.ts";
+import { rejectArgoHooks } from "../hooks/argo-hooks.ts";
+import { keysFor } from "../store/manifest-keys.ts";
+import { apisDigest, renderedOf } from "../store/rendered.ts";
+import type { Outcome } from "../take-over/candidate.ts";
+import { type CapabilityReader, isOutdated } from "./capabilities.ts";
+import { checkAddedObjects, listedRender, renderChange } from "./change.ts";
+import { detailsOf, type IdentifiedPackage } from "./inputs.ts";
+import { withKeptPasswords } from "./kept-passwords.ts";
+import { liveSources, withKeptValues } from "./kept-values.ts";
+import type { PackageFiles } from "./package-files.ts";
+import type { PackagesPorts } from "./ports.ts";
+import type { ProgramRenders } from "./program-renders.ts";
+import { type Change, editAddon, type Step, type StepContext, withEditedRender } from "./step.ts";
+import { activeRender, loadRender } from "./stored-render.ts";
+
+/** What a plan has rendered for a package. */
+export interface Preview {
+  readonly request: RenderRequest;
+  readonly outcomes: readonly Outcome[];
+}
+
+/** Turns render requests into steps. */
+export class RenderSteps {
+  /** The renders of a plan. `apply` stores the same ones, so that it writes the generated values that were reviewed. */
+  readonly previews: Map<string, Preview> = new Map();
+  /** Once it is set, a chart is rendered as for a plan, even if its preview was discarded. */
+  isPlan = false;
+  readonly #ports: PackagesPorts;
+  readonly #files: PackageFiles;
+  readonly #capabilities: CapabilityReader;
+  #programs: Promise<ProgramRenders> | undefined;
+
+  constructor(ports: PackagesPorts, files: PackageFiles, capabilities: CapabilityReader) {
+    [this.#ports, this.#files, this.#capabilities] = [ports, files, capabilities];
+  }
+
+  /** Loads the renderer on demand, because a set without charts and kustomizations never needs it. */
+  programs(): Promise<ProgramRenders> {
+    this.#programs ??= import("./program-renders.ts").then(
+      ({ ProgramRenders }) => new ProgramRenders(this.#ports.render, this.#capabilities),
+    );
+    return this.#programs;
+  }
+
+  /** Undefined if this node's files are not those of the request, or while the cluster's APIs are changing. */
+  stepFor(request: RenderRequest): Step | undefined {
+    const { addon: name, purpose, input } = request;
+    const [found, addon] = [this.#files.foundOf(name), this.#ports.view.state.addons.get(name)];
+    if (found?.kind !== "valid" || found.input !== input || addon === undefined) return undefined;
+    if (purpose === "apis" && (!this.#ports.followsApis || this.#capabilities.settled === undefined)) return undefined;
+    return {
+      kind: purpose === "apis" ? "apis" : "render",
+      id: JSON.stringify(request),
+      run: (context) => this.#run({ ...context, addon, found, request, isPlan: this.isPlan }),
+      isUnwanted: () => this.#files.foundOf(name)?.input !== input,
+    };
+  }
+
+  /** Updates a stored render for a change of the files that leaves its input as it is, such as a value that becomes secret. */
+  syncStep({ name, addon }: Named): Step | undefined {
+    const found = this.#files.foundOf(name);
+    if (found?.kind !== "valid" || found.input !== addon.source?.input || addon.settings.mode === "Unmanaged")
+      return undefined;
+    const stored = [renderOf(addon, addon.next), activeRender(addon)].find(
+      (each) => each !== undefined && each.input === found.input && isBehind(each, found),
+    );
+    if (stored === undefined || this.#files.isBeingWritten(name)) return undefined;
+    return { kind: "upkeep", id: `sync ${stored.id}`, run: (context) => this.#sync(context, stored, found) };
+  }
+
+  async #run(change: Change): Promise<void> {
+    const { name, request, found } = change;
+    if (request.purpose === "apis") return this.#forApis(change, request.base);
+    if (request.purpose === "inherit") return store(change, [await this.#inheriting(change, request)]);
+    const preview = this.previews.get(name);
+    if (preview !== undefined && JSON.stringify(preview.request) === JSON.stringify(request))
+      return store(change, preview.outcomes);
+    const outcomes =
+      found.tree === undefined
+        ? [{ render: listedRender(found), isUpgrade: request.isUpgrade }]
+        : await renderChange(change, await this.programs());
+    await rejectArgoHooks(change, outcomes);
+    await checkAddedObjects(change, outcomes);
+    if (this.isPlan) this.previews.set(name, { request, outcomes });
+    await store(change, outcomes);
+  }
+
+  async #inheriting(
+    change: Change,
+    { base, keys, isUpgrade }: RenderRequest & { purpose: "inherit" },
+  ): Promise<Outcome> {
+    const { addon, found, ports, client, signal } = change;
+    const stored = renderOf(addon, base);
+    const render = await loadRender(stored, ports.view.bodies, signal);
+    if (stored === undefined || render === undefined)
+      throw new KeelsonError("Internal", `the render ${base} is not stored`);
+    const all = [...stored.manifests.members.keys()];
+    const asked = render.objects.flatMap((object, at) =>
+      keys.includes(all[at] ?? "") ? [{ object, key: all[at] ?? "" }] : [],
+    );
+    const objects = asked.map(({ object }) => object);
+    const renders = (await this.programs()).rendersOf(found, {
+      client,
+      signal,
+      isPlan: false,
+      previous: render.objects,
+    });
+    const live = await liveSources(render, { objects, hooks: [] }, change);
+    const own = await withKeptPasswords(render, renders, { ...change, continues: true });
+    const kept = withKeptValues(own.render, own.alike(await renders.again(render.isUpgrade === true)), live);
+    // An object that the watches report may be gone. Its uid ends the request all the same.
+    const inherited = new Map(kept.inherited);
+    for (const { object, key } of asked) inherited.set(identityOf(object), ports.view.rowOf(key)?.live?.uid ?? "");
+    return { render: { ...kept, inherited }, isUpgrade };
+  }
+
+  /** A render that changes no object replaces the stored one, so that it makes no revision. */
+  async #forApis(change: Change, base: number): Promise<void> {
+    const [stored, current] = [renderOf(change.addon, base), this.#capabilities.settled];
+    const active = await loadRender(stored, this.#ports.view.bodies, change.signal);
+    if (stored === undefined || active === undefined || current === undefined) return;
+    const render = isOutdated(active.capabilities, current)
+      ? await (await this.programs()).automatic(active, change.found, change)
+      : active;
+    const apis = apisDigest(current);
+    const digestsOf = ({ objects }: Render): string[] => objects.map(({ digest }) => digest).sort();
+    if (!haveSameItems(digestsOf(render), digestsOf(active)))
+      return store(change, [{ render, isUpgrade: stored.isUpgrade, apis }]);
+    const { capabilities, needsRefresh, holdsRemovals } = render;
+    await editRender(change, base, ({ details }) => ({
+      apis,
+      details: details && { ...details, capabilities, needsRefresh, holdsRemovals },
+    }));
+  }
+
+  async #sync(context: StepContext, stored: Stored, found: IdentifiedPackage): Promise<void> {
+    const before = await loadRender(stored, this.#ports.view.bodies, context.signal);
+    if (before === undefined) return;
+    const masked = needsMasking(stored, found) ? await (await this.programs()).masked(before, found, context) : before;
+    const { folder: _, input: __, ...details } = detailsOf(found);
+    const render =
+      found.tree === undefined
+        ? listedRender(found)
+        : { ...masked, ...details, ...(found.hasDueValues && { merged: undefined }) };
+    const {
+      manifests,
+      hookManifests,
+      details: synced,
+    } = await prepared(context, { render, isUpgrade: stored.isUpgrade });
+    const isSame = masked === before && found.tree !== undefined;
+    await editRender(context, stored.id, () => ({ details: synced, ...(!isSame && { manifests, hookManifests }) }));
+  }
+}
+
+/** Whether some of a render's values have become secret, by being encrypted or moved into a Secret. */
+function needsMasking({ details }: Stored, { secrets }: IdentifiedPackage): boolean {
+  return secrets !== undefined && details?.secrets !== secrets;
+}
+
+/** Release manifests can move between files. A render without `legacyInput` fits only files that are equal in every byte. */
+function isBehind(stored: Stored, found: IdentifiedPackage): boolean {
+  const { legacyInput, optionalValues = {} } = stored.details ?? {};
+  if (found.tree === undefined) return legacyInput !== found.legacyInput;
+  return (
+    legacyInput === undefined || !equalJson(optionalValues, found.optionalValues ?? {}) || needsMasking(stored, found)
+  );
+}
+
+function editRender(context: StepContext, id: number, edit: (render: Stored) => Partial<Stored>): Promise<void> {
+  return editAddon(context, (addon) => withEditedRender(addon, id, edit));
+}
+
+/** The stored form of an outcome. Adds its manifests to the bodies. */
+async function prepared(
+  { ports, client, signal }: StepContext,
+  { render, isUpgrade, ...flags }: Outcome,
+): Promise<Rendered> {
+  const rendered = renderedOf(render, await keysFor(render.objects, client, signal), isUpgrade);
+  ports.view.bodies.add([...render.objects, ...render.hooks]);
+  return { ...rendered, ...flags };
+}
+
+async function store(change: Change, outcomes: readonly Outcome[]): Promise<void> {
+  const { name, request, ports } = change;
+  const results = await Promise.all(outcomes.map(async (each) => [request, await prepared(change, each)] as const));
+  try {
+    await ports.view.update((situation) => withRenders(situation, results));
+  } catch (cause) {
+    if (isAborted(cause)) throw cause;
+    throw new KeelsonError("Refused", `the render of package ${name} cannot be stored: ${messageOf(cause)}`, { cause });
+  }
+}

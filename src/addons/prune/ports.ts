@@ -1,0 +1,30 @@
+import type { Clock } from "../../async/index.ts";
+import type { Engine, MissingState } from "../../engine/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import type { PackageView } from "../desired/package-view.ts";
+
+/** The dependencies of `Removals`. The engine and the packages are built later, so they are functions. */
+export interface RemovalsPorts {
+  readonly view: SetView;
+  readonly clock: Clock;
+  readonly engine: () => Engine;
+  readonly packages: () => {
+    readonly views: readonly PackageView[];
+    errorOf(name: string): string | undefined;
+    passwordsOf(name: string): Pick<ReadonlySet<string>, "has"> | undefined;
+  };
+  /** Why an add-on's upgrade is not healthy yet. */
+  readonly waitOf: (addon: string) => { readonly reason: string; readonly isConfirmable: boolean } | undefined;
+  /** Until when this node's files count as changing, in monotonic milliseconds. */
+  readonly settlesAt: () => number;
+  /** Until when a new leader deletes nothing that was missing at its start, in monotonic milliseconds. */
+  readonly distrustsUntil: () => number;
+  /** Reads the files again, and resolves when the state and the engine have followed. */
+  readonly scanNow: (signal: AbortSignal) => Promise<void>;
+  /** A plan shows the result after all waits. */
+  readonly isPlan: boolean;
+  /** The status's copy of the reports, at the start. */
+  readonly saved: MissingState | undefined;
+  /** Called when the state lacks a report. */
+  readonly onReported: () => void;
+}

@@ -1,0 +1,140 @@
+import type {
+  DesiredSet,
+  LiveRecord,
+  MissingState,
+  Remaining,
+  RemovalOrder,
+  RemovalVerdict,
+  RemovalVerdicts,
+  Reported,
+} from "../../engine/index.ts";
+import { groupKindKey, parseRefKey } from "../../object/index.ts";
+import { awaitedDeleteHooks, type Item, isChanging, type Outcome, type Requests, type State } from "../decide/index.ts";
+import { Findings } from "./findings.ts";
+import { StoredOrder } from "./order.ts";
+import { outcomesOf } from "./outcomes.ts";
+import type { RemovalsPorts } from "./ports.ts";
+import { Reports } from "./reports.ts";
+
+export type { RemovalsPorts } from "./ports.ts";
+
+/** Gives the engine the core's verdicts, and keeps the engine's results for the core's next decision. */
+export class Removals implements RemovalVerdicts {
+  readonly order: RemovalOrder;
+  readonly reports: Reports;
+  /**
+   * For the `Situation`. The engine ends a confirmation when its object is desired again, so its uid names one removal. A
+   * reason that the confirmation did not list still keeps the object: see {@link outcomeOf}.
+   */
+  readonly confirmed: Requests["confirmed"];
+  readonly #ports: RemovalsPorts;
+  /** A state that is read again has new records, so its timers restart. */
+  readonly #seenAt: WeakMap<NonNullable<Item["removal"]>, number> = new WeakMap();
+  #findings: Findings | undefined;
+  #outcomes: { readonly of: State; readonly byKey: ReadonlyMap<string, Outcome> } | undefined;
+
+  constructor(ports: RemovalsPorts) {
+    this.#ports = ports;
+    this.order = new StoredOrder(ports.view);
+    this.reports = new Reports(ports);
+    this.confirmed = { has: (id) => ports.engine().isConfirmed(id.slice(0, id.indexOf("/"))) };
+  }
+
+  of({ key, package: label }: Pick<LiveRecord, "key" | "package">): RemovalVerdict {
+    const { view, clock } = this.#ports;
+    const { situation, state } = view;
+    const { addon = label, member, removal } = state.inventory.get(view.keyOf(key)) ?? {};
+    if (removal !== undefined && !this.#seenAt.has(removal)) this.#seenAt.set(removal, clock.monotonic());
+    if (this.#findings?.situation !== situation) this.#findings = new Findings(this.#ports);
+    const seen = this.reports.of(key);
+    const owner = state.addons.get(addon ?? "");
+    return {
+      ...seen,
+      findings: this.#findings.of({ ...seen, key, label }),
+      addon,
+      // A file at the top of the directory is an add-on.
+      file: member?.file ?? addon,
+      change: removal?.generation,
+      removedAt: removal && this.#seenAt.get(removal),
+      isGenerated: member?.isGenerated,
+      isAddonPresent: owner?.source !== undefined,
+      isUninstalled: owner?.isUninstalled,
+    };
+  }
+
+  get isSettling(): boolean {
+    const { view, clock, settlesAt } = this.#ports;
+    return isChanging(view.situation) || settlesAt() > clock.monotonic();
+  }
+
+  get kinds(): readonly string[] {
+    return undesiredKinds(this.#ports.view.state);
+  }
+
+  scanNow(signal: AbortSignal): Promise<void> {
+    return this.#ports.scanNow(signal);
+  }
+
+  take(desired: DesiredSet): void {
+    this.reports.take(desired);
+  }
+
+  note(key: string, reported: Reported): void {
+    this.reports.note(key, reported);
+  }
+
+  save(remaining: Remaining): MissingState {
+    return this.reports.save(remaining);
+  }
+
+  remember(saved: MissingState): void {
+    this.reports.remember(saved);
+  }
+
+  /** Takes the engine's results for the objects of removed packages. Call it before the core decides. */
+  readOutcomes(): void {
+    const { view, engine } = this.#ports;
+    const byKey = new Map<string, Outcome>();
+    // An uninstall neither begins nor ends while the engine's view is outdated.
+    const addons = view.isDeclared && engine().health.isSynced ? view.state.addons : [];
+    for (const [name, { source, renders }] of addons) {
+      if (source !== undefined || renders.length === 0) continue;
+      const statuses = view.itemsOf(name).map(([key]) => {
+        const row = view.rowOf(key);
+        const isRemoved = row !== undefined && row.desired === undefined;
+        return [key, isRemoved ? engine().statusOfObject(row.key) : ({ kind: "ignored" } as const)] as const;
+      });
+      const awaitsHooks = statuses.length > 0 && awaitedDeleteHooks(view.situation, name) !== undefined;
+      for (const [key, outcome] of outcomesOf(statuses, awaitsHooks)) byKey.set(key, outcome);
+    }
+    this.#outcomes = { of: view.state, byKey };
+  }
+
+  /** See `ClusterView.outcomeOf`. */
+  outcomeOf(key: string): Outcome {
+    return (this.#outcomes?.of === this.#ports.view.state && this.#outcomes.byKey.get(key)) || "pending";
+  }
+
+  /** Whether to accept a source without add-ons: a user has confirmed a deletion that it causes, or it is accepted already. */
+  get isEmptyMeant(): boolean {
+    const { view, engine } = this.#ports;
+    const { digest, addons, inventory, isEmptied } = view.state;
+    if (digest === undefined) return false;
+    if ([...addons.values()].every(({ source }) => source === undefined)) return true;
+    // The stored flag makes all other removals of that change need a confirmation too.
+    if (isEmptied !== true) return false;
+    return [...inventory].some(([key, { removal }]) => {
+      const live = removal === undefined ? view.rowOf(key)?.live : undefined;
+      return live !== undefined && engine().isConfirmed(live.uid);
+    });
+  }
+}
+
+/** The kinds of the objects that are in the inventory, but that the engine may not be given. */
+function undesiredKinds({ inventory, isEmptied }: State): readonly string[] {
+  const kinds = new Set<string>();
+  for (const [key, { removal, member }] of inventory)
+    if (removal !== undefined || member?.isUnread === true || isEmptied === true)
+      kinds.add(groupKindKey(parseRefKey(key)));
+  return [...kinds];
+}

@@ -1,0 +1,52 @@
+import { describe, expect, it } from "vitest";
+import { ManualClock } from "../../async/index.ts";
+import { gatherEvents } from "./gather-events.ts";
+
+/** An engine that is busy with this many objects, and a loop that counts its iterations. */
+function startLoop(objects: number) {
+  const clock = new ManualClock();
+  const stop = new AbortController();
+  const load = {
+    engine: { isBusy: true },
+    health: { isUsed: false },
+    cycle: { hasEdits: false, state: { inventory: { size: objects } } },
+  };
+  const loop = { clock, load, iterations: 0, isUrgent: false };
+  const run = async (): Promise<void> => {
+    for (;;) {
+      await gatherEvents(load, { clock, isUrgent: () => loop.isUrgent }, stop.signal);
+      loop.iterations += 1;
+      loop.isUrgent = false;
+      load.cycle.hasEdits = false;
+    }
+  };
+  void run();
+  return loop;
+}
+
+describe("the wait between two iterations", () => {
+  it("lets an installation of ten times the size, which takes ten times as long, have no more iterations", async () => {
+    const small = startLoop(400);
+    const large = startLoop(4_000);
+
+    await small.clock.advance(2_000);
+    await large.clock.advance(20_000);
+
+    expect([small.iterations, large.iterations]).toEqual([10, 10]);
+  });
+
+  it.each<readonly [string, (loop: ReturnType<typeof startLoop>) => unknown]>([
+    ["a user's change", (loop) => Object.assign(loop, { isUrgent: true })],
+    ["the result of a render", ({ load }) => Object.assign(load.cycle, { hasEdits: true })],
+    ["the engine's last write", ({ load }) => Object.assign(load.engine, { isBusy: false })],
+  ])("ends with %s", async (_, happen) => {
+    const loop = startLoop(4_000);
+    await loop.clock.advance(100);
+    expect(loop.iterations).toBe(0);
+
+    happen(loop);
+    await loop.clock.advance(20);
+
+    expect(loop.iterations).toBe(1);
+  });
+});

@@ -1,0 +1,141 @@
+import type { Change } from "../../engine/index.ts";
+import { isAborted, type KeelsonError, messageOf } from "../../errors/index.ts";
+import { haveSameItems } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
+import { STATUS_KEY } from "../config-maps/saved-state.ts";
+import { ChangeMemory } from "../status/change-memory.ts";
+import { lagOf } from "../status/source-state.ts";
+import { stagesOf } from "../status/stages.ts";
+import type { StatusInput } from "../status/status.ts";
+import type { StatusReport } from "../status/status-reports.ts";
+import { StatusWriter } from "../status/status-writer.ts";
+import { JournalContext } from "./journal-context.ts";
+import { changeEntry, type Entry } from "./journal-entries.ts";
+import type { LoopOptions } from "./loop-options.ts";
+import { loopStatus } from "./loop-status.ts";
+import type { SetParts } from "./parts.ts";
+import type { SetPorts } from "./set-options.ts";
+
+const RETRY_MS = 2_000;
+
+/** What a loop tells others: its status, the journal's entries, and its own failures. */
+export class LoopReports {
+  /** Undefined if a single file is applied: that file is only a part of the set. */
+  readonly writer: StatusWriter | undefined;
+  readonly #parts: SetParts;
+  readonly #ports: SetPorts;
+  readonly #options: LoopOptions;
+  readonly #term: () => Term | undefined;
+  readonly #memory: ChangeMemory = new ChangeMemory();
+  readonly #context: JournalContext = new JournalContext();
+  /** The generation, revision, files and requests at the last check. Used to detect a user's change. */
+  #input: readonly unknown[] = [];
+
+  constructor(parts: SetParts, ports: SetPorts, options: LoopOptions, term: () => Term | undefined) {
+    this.#parts = parts;
+    this.#ports = ports;
+    this.#options = options;
+    this.#term = term;
+    this.writer = options.prune.isPartial === true ? undefined : this.#buildWriter();
+  }
+
+  /** Continues with the last changes that the stored status lists. */
+  restore(stored: OwnConfigMap | undefined): void {
+    this.#memory.restore(stored?.data[STATUS_KEY]);
+  }
+
+  /** Called with each write of the engine. */
+  onChange(change: Change): void {
+    this.note(changeEntry(change, this.#context.of(this.#parts.cycle).revision));
+    this.#memory.note(change);
+  }
+
+  /**
+   * Writes the status soon after a user's change. Otherwise `keelson wait` could accept the old status, because it assumes
+   * that a status is up to date once it has not changed for two seconds.
+   */
+  onInput(): void {
+    const { state, source, control } = this.#parts.cycle;
+    const input = [state.generation, state.revision, source?.filesSequence, control];
+    if (!haveSameItems(input, this.#input)) this.writer?.changed(true);
+    this.#input = input;
+  }
+
+  /** Appends to the journal, but only during a leadership term. */
+  note(entry: Entry): void {
+    if (this.#term() === undefined) return;
+    const { artifact } = this.#context.of(this.#parts.cycle);
+    this.#ports.journal?.append(artifact === undefined ? entry : { ...entry, artifact });
+  }
+
+  /** Acts on a user's pending prune confirmation, then returns the status of the add-on set and of each add-on. */
+  status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
+    this.#parts.confirmations.follow();
+    const engine = this.#parts.engine.status();
+    this.#options.listener.onEngineStatus?.(engine);
+    const stages = stagesOf(this.#parts);
+    this.#options.listener.onStages?.(stages);
+    return loopStatus(this.#parts, {
+      ...this.#options,
+      ...options,
+      engine,
+      stages,
+      memory: this.#memory,
+      journal: this.#ports.journal?.state.path,
+      clock: this.#ports.clock,
+    });
+  }
+
+  /** Reports a failure until that kind of work succeeds. Returns the delay before it is tried again. */
+  onFailure(error: unknown, key: "step" | "source" = "step"): number {
+    if (isAborted(error)) return RETRY_MS;
+    const message = "a step of the add-ons failed and is retried: {error}";
+    this.#ports.changeLog.report({ key, level: "warn", message, fields: { error: messageOf(error) } });
+    if (this.#parts.failures.get(key) !== messageOf(error)) this.writer?.changed(true);
+    this.#parts.failures.set(key, messageOf(error));
+    return RETRY_MS;
+  }
+
+  onSuccess(key: "step" | "source"): void {
+    this.#ports.changeLog.clear(key);
+    if (this.#parts.failures.delete(key)) this.writer?.changed(true);
+  }
+
+  /** Logs the conditions that last: a node that lags, and a state that cannot be read. */
+  logConditions(): void {
+    const { cycle, keeper } = this.#parts;
+    const { changeLog } = this.#ports;
+    const lag = lagOf(cycle);
+    if (lag === undefined) changeLog.clear("lag");
+    else changeLog.report({ key: "lag", level: "warn", message: "{lag}", fields: { lag } });
+    if (keeper.readError === undefined) changeLog.clear("state");
+    else changeLog.report({ key: "state", level: "error", message: "{error}", fields: { error: keeper.readError } });
+  }
+
+  #buildWriter(): StatusWriter {
+    const [{ clock, changeLog }, { listener, intervalMs, stored }, { names }] = [
+      this.#ports,
+      this.#options,
+      this.#parts,
+    ];
+    const onError = ({ message: error }: KeelsonError): void => {
+      const fields = { configMap: names.statusConfigMap, error };
+      changeLog.report({ key: "status", level: "warn", message: "cannot write {configMap}: {error}", fields });
+    };
+    const report = (options?: Pick<StatusInput, "isUrgentOnly">): StatusReport => this.status(options);
+    const onReport = (each: StatusReport): void => listener.onReport?.(each);
+    const reverted = {
+      set: this.#options.set,
+      patches: () => this.#memory.patches,
+      onError: ({ message: error }: KeelsonError): void => {
+        const message = "cannot store reverted changes for keelson override: {error}";
+        changeLog.report({ key: "reverted", level: "warn", message, fields: { error } });
+      },
+    };
+    return new StatusWriter(
+      { clock, names, reverted, intervalMs, report, state: () => this.#parts.saved, onReport, onError },
+      stored,
+    );
+  }
+}

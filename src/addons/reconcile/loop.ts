@@ -1,0 +1,345 @@
+import { Signal } from "../../async/index.ts";
+import type { Change, EngineListener } from "../../engine/index.ts";
+import { isAborted, messageOf } from "../../errors/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { type Control, isSamePin, type Pin } from "../config-maps/control.ts";
+import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
+import type { OwnConfigMap } from "../config-maps/own-config-map.ts";
+import { decodeState } from "../config-maps/saved-state.ts";
+import { suspendedByImport, suspendedByInvalidPauses } from "../control/suspension.ts";
+import type { AddonSnapshot } from "../desired/pipeline.ts";
+import { isConverting } from "../migration/fence.ts";
+import { finishConversion, savedStateOf } from "../migration/index.ts";
+import type { StatusInput } from "../status/status.ts";
+import type { StatusReport } from "../status/status-reports.ts";
+import { gatherEvents } from "./gather-events.ts";
+import type { Entry } from "./journal-entries.ts";
+import type { LoopOptions } from "./loop-options.ts";
+import { LoopReports } from "./loop-reports.ts";
+import { AGAIN_MS, LoopSteps } from "./loop-steps.ts";
+import { SetParts } from "./parts.ts";
+import type { SetPorts } from "./set-options.ts";
+
+const SELF_CHECK_MS = 5 * 60_000;
+const STORE_RETRY_MS = 5_000;
+/** How long the first decision waits for the engine to list the cluster. */
+const SYNC_WITHIN_MS = 5_000;
+
+/**
+ * Manages the life cycle of a set's add-ons. The daemon runs this loop indefinitely, `keelson apply` runs it until it is
+ * idle, and `keelson plan` only starts it.
+ */
+export class AddonLoop {
+  readonly parts: SetParts;
+  readonly #ports: SetPorts;
+  readonly #options: LoopOptions;
+  readonly #signal: AbortSignal;
+  readonly #changed: Signal = new Signal();
+  readonly #reports: LoopReports;
+  readonly #steps: LoopSteps;
+  #term: Term | undefined;
+  #imported: Pin | undefined;
+  /** Whether a user's change or the end of a render waits for the loop, which then does not wait for more events. */
+  #isUrgent = false;
+  #isRunning = false;
+  #retriesAt = 0;
+  /** The files whose environment and overrides are stored. */
+  #settingsOf: AddonSnapshot | undefined;
+
+  constructor(ports: SetPorts, options: LoopOptions, signal: AbortSignal) {
+    const { mode, listener, stored, former, admit, isBound = false } = options;
+    [this.#ports, this.#options, this.#signal] = [ports, options, signal];
+    const shared = {
+      signal,
+      note: (entry: Entry) => this.note(entry),
+      term: () => (this.#term?.signal.aborted === false ? this.#term : undefined),
+    };
+    this.parts = new SetParts(ports, options, {
+      ...shared,
+      ...{ mode, isBound, former },
+      state: former === undefined ? savedStateOf(stored?.data) : decodeState(former.saved),
+      engine: { listener: this.#engineListener(), selfCheckMs: SELF_CHECK_MS, ...(admit && { admit }) },
+      onDirectory: (directory) => {
+        listener.onDirectory?.(directory);
+        this.#isUrgent = true;
+        this.#wake();
+      },
+      onRollback: (addon, cause) => listener.onRollback?.(addon, cause),
+      onEdit: () => (this.#isRunning ? this.#wake() : this.#decideSoon()),
+      onExpiry: () =>
+        void this.onControl(this.parts.cycle.control).catch((error: unknown) => this.#reports.onFailure(error)),
+      onChange: (isUrgent) => {
+        this.parts.counts.reports += 1;
+        this.#reports.writer?.changed(isUrgent);
+        this.#wake();
+      },
+    });
+    const onDeclared = (): void => {
+      listener.onDeclared?.(this.parts.engine.desired.remarks);
+      this.#reports.onInput();
+      this.changed();
+    };
+    this.#steps = new LoopSteps(this.parts, ports, options, { ...shared, onDeclared, isDaemon: mode === "daemon" });
+    this.#reports = new LoopReports(this.parts, ports, options, shared.term);
+  }
+
+  /** Reads the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
+  async restore(stored: OwnConfigMap | undefined, control: Control): Promise<void> {
+    const { pipeline, keeper, nodes, cycle } = this.parts;
+    this.#reports.restore(stored);
+    cycle.onControl(control);
+    await this.#steps.cycle.exclusively(() =>
+      Promise.all([keeper.load(stored, this.#signal), nodes?.read(this.#signal)]),
+    );
+    await pipeline.restore(stored, control.environment, this.#signal);
+    await this.onControl(control);
+  }
+
+  /** Reads the state again, and passes it to the engine. */
+  async reload(): Promise<void> {
+    await this.#steps.cycle.exclusively(() => this.#steps.reload(this.#signal));
+    await this.decide();
+  }
+
+  /** Writes the state again if it was deleted from the cluster. */
+  repair(signal: AbortSignal): Promise<void> {
+    return this.#steps.cycle.exclusively(() => this.parts.keeper.repair(signal)).finally(() => this.#wake());
+  }
+
+  /** Stores the decisions that are due, if this process may. Resolves when the engine has the state. */
+  decide(): Promise<void> {
+    return this.#steps.decide();
+  }
+
+  /** For a plan: see `LoopSteps.preview`. */
+  preview(term: Term): Promise<void> {
+    return this.#steps.preview(term);
+  }
+
+  /** Starts the renders and hooks that are due. */
+  startTasks(term: Term): void {
+    this.#steps.startTasks(term);
+  }
+
+  /** Whether a decision is waiting to be stored. */
+  get isDue(): boolean {
+    return this.#steps.cycle.isDue;
+  }
+
+  /** Called with each snapshot of a daemon's source. */
+  onSnapshot(snapshot: ManifestSnapshot): void {
+    this.parts.pipeline.take(snapshot, this.#signal).then(
+      () => this.#reports.onSuccess("source"),
+      (error: unknown) => {
+        // Discovery may have failed for a moment. The pipeline ignores this snapshot once it has a newer one.
+        const retry = (): void => void (this.#signal.aborted || this.onSnapshot(snapshot));
+        if (!isAborted(error)) this.#ports.clock.after(this.#reports.onFailure(error, "source"), retry);
+      },
+    );
+  }
+
+  /** Called when the entries of the nodes have changed. */
+  onNodes(): void {
+    this.#wake();
+  }
+
+  /** Deletes the stores of an earlier release once their conversion is stored. Does nothing outside a term. */
+  async finishConversion(control: OwnConfigMap | undefined): Promise<void> {
+    const [{ keeper, names }, term] = [this.parts, this.#term];
+    if (!isConverting(control) || term?.signal.aborted !== false) return;
+    const ports = {
+      client: term.client,
+      names,
+      revisionNamespace: this.#options.revisions?.namespace ?? SYSTEM_NAMESPACE,
+    };
+    const isStored = await this.#steps.cycle.exclusively(
+      async () => keeper.isLoaded && !keeper.isImported && !keeper.isUnstored,
+    );
+    if (isStored) await finishConversion(ports, term.signal).catch((error: unknown) => this.#reports.onFailure(error));
+  }
+
+  /** Called with the control ConfigMap. */
+  async onControl(control: Control): Promise<void> {
+    const { pauses, confirmations, cycle, engine, pipeline, names } = this.parts;
+    const { changeLog } = this.#ports;
+    const fields = {
+      configMap: names.controlConfigMap,
+      faults: control.invalid.map(({ message }) => message).join("; "),
+    };
+    if (fields.faults === "") changeLog.clear("control");
+    else changeLog.report({ key: "control", level: "error", message: "{configMap}: {faults}", fields });
+    // End pauses only once the engine has the versions that follow, so that an outdated one is not applied in between.
+    const endPauses = pauses.extend(control.pauses, suspendedByInvalidPauses(control));
+    for (const [addon, { retry }] of control.packages ?? [])
+      if (retry !== cycle.control.packages?.get(addon)?.retry) engine.retry(addon);
+    cycle.onControl(control);
+    confirmations.onControl(control);
+    if (!isSamePin(control.suspended, this.#imported)) {
+      this.#imported = control.suspended;
+      pauses.suspend("import", suspendedByImport(control, cycle));
+    }
+    await pipeline
+      .onEnvironment(control.environment, this.#signal)
+      .then(() => this.decide().catch((error: unknown) => this.#reports.onFailure(error)))
+      .finally(endPauses);
+    this.#reports.onInput();
+    this.#wake();
+  }
+
+  /** Begins a leadership term by accepting the files. Call it before the engine writes. */
+  async begin(term: Term): Promise<void> {
+    const { applySet, engine, health, cycle } = this.parts;
+    const { clock } = this.#ports;
+    await this.decide();
+    // A state from a backup is compared with all objects. Any other is only used with more care until they are known.
+    const isRestored = cycle.state.digest === undefined && cycle.state.addons.size > 0;
+    const deadline = clock.monotonic() + (isRestored ? Infinity : SYNC_WITHIN_MS);
+    while (this.#options.mode === "daemon" && !engine.health.isSynced && clock.monotonic() < deadline)
+      await clock.sleep(10, term.signal);
+    this.#term = term;
+    if (this.#options.mode === "daemon" && this.#options.isRemote !== true) cycle.onLeading();
+    this.#steps.cycle.endBackoff();
+    await this.#storeSettings(term)
+      .then(() => this.decide())
+      .catch((error: unknown) => this.#reports.onFailure(error));
+    await Promise.all([applySet?.begin(engine, term.signal), health.beforeApply(term)]);
+  }
+
+  /** Runs the loop until `stopping` aborts, or until `isDone` returns true after an iteration. */
+  async run(term: Term, stopping: AbortSignal, isDone?: () => Promise<boolean>): Promise<void> {
+    const { applySet } = this.parts;
+    const { clock } = this.#ports;
+    this.#reports.writer?.begin(term);
+    if (this.#options.prune.isPartial !== true) applySet?.follow(term);
+    this.#isRunning = true;
+    try {
+      for (let isFirst = true; ; isFirst = false) {
+        this.#isUrgent = false;
+        const againMs = await this.#step(term).catch((error: unknown) => this.#reports.onFailure(error));
+        if (await isDone?.()) return;
+        // A new leader that finds nothing to do has no burst of changes to wait for.
+        if (isFirst && isDone === undefined && this.#steps.isAtRest) this.#reports.writer?.writeSoon();
+        const waitMs = isDone === undefined ? againMs : Math.min(againMs, AGAIN_MS);
+        const cancel = waitMs === Infinity ? undefined : clock.after(waitMs, () => this.#changed.notify());
+        await this.#changed.wait(stopping).finally(cancel);
+        await gatherEvents(this.parts, { clock, isUrgent: () => this.#isUrgent }, stopping);
+      }
+    } finally {
+      this.#isRunning = false;
+    }
+  }
+
+  /** At the end of a leadership term, stores how far the active versions have got, and the status. */
+  async end(term: Term): Promise<void> {
+    const failing =
+      (what: string) =>
+      (error: unknown): void => {
+        if (!isAborted(error)) this.#ports.log.warn("cannot store {what}: {error}", { what, error: messageOf(error) });
+      };
+    this.#term = term;
+    this.#steps.cycle.endBackoff();
+    await this.decide().catch(failing("the state"));
+    await this.#reports.writer?.flush(term).catch(failing("the status"));
+    this.#term = undefined;
+  }
+
+  /** Writes the status again, even if it has not changed. */
+  rewrite(term: Term): void {
+    this.#reports.writer?.begin(term);
+  }
+
+  /** Call this when an object may have changed in the cluster. It wakes the loop only if a decision can depend on that. */
+  changed(): void {
+    const { applySet, counts, cycle, health, packages } = this.parts;
+    counts.events += 1;
+    this.#reports.writer?.changed();
+    applySet?.changed();
+    this.#options.listener.engine.onStatus();
+    const isUsed = !cycle.isAtRest || health.isUsed || !packages.isEmpty || this.#options.mode !== "daemon";
+    if (isUsed) this.#changed.notify();
+  }
+
+  #wake(): void {
+    this.changed();
+    if (this.#isRunning) this.#changed.notify();
+    else if (this.#options.mode === "daemon" && this.#term?.signal.aborted !== false) this.#decideSoon();
+  }
+
+  /** Outside {@link run}, nothing else passes a change on to the engine. */
+  #decideSoon(): void {
+    this.decide().then(
+      () => this.#reports.onSuccess("step"),
+      (error: unknown) => {
+        const retry = (): void => void (this.#signal.aborted || this.#wake());
+        if (!isAborted(error) && this.#options.mode === "daemon")
+          this.#ports.clock.after(this.#reports.onFailure(error), retry);
+      },
+    );
+  }
+
+  /** Appends to the journal, but only during a leadership term. */
+  note(entry: Entry): void {
+    this.#reports.note(entry);
+  }
+
+  /** Acts on a user's pending prune confirmation, then returns the status of the add-on set and of each add-on. */
+  status(options?: Pick<StatusInput, "isUrgentOnly" | "isComplete">): StatusReport {
+    return this.#reports.status(options);
+  }
+
+  /** One iteration. Resolves to the delay in milliseconds after which it must run again even if nothing changes. */
+  async #step(term: Term): Promise<number> {
+    const { pipeline, keeper } = this.parts;
+    const { clock } = this.#ports;
+    const isWhole = keeper.isLoaded && keeper.damage === undefined;
+    if ((pipeline.hasStoreError || !isWhole) && clock.monotonic() >= this.#retriesAt) {
+      this.#retriesAt = clock.monotonic() + STORE_RETRY_MS;
+      await (isWhole
+        ? pipeline.retryOverrides(term.signal)
+        : this.#steps.cycle.exclusively(() => this.#steps.reload(term.signal)));
+    }
+    await this.#storeSettings(term);
+    const againMs = await this.#steps.run(term);
+    this.#reports.onSuccess("step");
+    this.#reports.logConditions();
+    return Math.min(againMs, keeper.isLoaded ? Infinity : STORE_RETRY_MS);
+  }
+
+  /** Stores the environment and the overrides of new files, unless this leader lags. */
+  async #storeSettings({ signal }: Term): Promise<void> {
+    const { pipeline, cycle } = this.parts;
+    const { source, isLoaded, nodesAhead } = cycle;
+    if (this.#options.prune.isPartial === true || source === this.#settingsOf) return;
+    await pipeline.storeEnvironment(signal);
+    if (!isLoaded || nodesAhead.length > 0) return;
+    this.#settingsOf = source;
+    await pipeline.storeOverrides(signal);
+  }
+
+  #engineListener(): EngineListener {
+    const listener = this.#options.listener.engine;
+    return {
+      onChange: (change: Change) => {
+        this.#reports.onChange(change);
+        listener.onChange(change);
+      },
+      onStatus: () => this.changed(),
+      onAvailability: (resource, error) => {
+        listener.onAvailability(resource, error);
+        this.changed();
+      },
+      onReachable: (isReachable, error) => {
+        listener.onReachable(isReachable, error);
+        if (isReachable) this.#steps.cycle.endBackoff();
+        this.changed();
+      },
+      onDefinitionsUnwatched: (resource, error) => listener.onDefinitionsUnwatched?.(resource, error),
+      onConflict: (key, conflict, step) => listener.onConflict(key, conflict, step),
+      onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
+      onUnserved: (kinds) => listener.onUnserved(kinds),
+      onSelfCheckMiss: (key) => listener.onSelfCheckMiss(key),
+      onPass: (ms) => listener.onPass?.(ms),
+    };
+  }
+}

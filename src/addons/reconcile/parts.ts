@@ -1,0 +1,315 @@
+// Constructs and connects the components that manage one set of add-ons. Nothing here makes a request.
+import { resolve } from "node:path";
+import { Engine, type EngineOptions, resolveDesired } from "../../engine/index.ts";
+import { OverrideStore } from "../../history/index.ts";
+import { ApplySetKeeper } from "../config-maps/applyset-keeper.ts";
+import { writeEnvironment } from "../config-maps/environment.ts";
+import { addonIdentity, namesOf, type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
+import type { SavedState } from "../config-maps/saved-state.ts";
+import { Confirmations } from "../control/confirmations.ts";
+import { Pauses } from "../control/pauses.ts";
+import { type ChangingFile, ChangingFiles } from "../cycle/changing-files.ts";
+import { type ChangeCounts, CurrentView } from "../cycle/current-view.ts";
+import { EngineFeed } from "../cycle/engine-feed.ts";
+import type { StateKeeper } from "../cycle/keeper.ts";
+import { Pipeline } from "../desired/pipeline.ts";
+import { sourceNameOf } from "../desired/source-name.ts";
+import { Health } from "../health/health.ts";
+import { Packages } from "../packages/packages.ts";
+import { Removals } from "../prune/index.ts";
+import { limitsOf } from "../revisions/index.ts";
+import type { StateStore } from "../store/index.ts";
+import { NodeEntries } from "../store/nodes.ts";
+import { confirmationEntry, pauseEntry } from "./journal-entries.ts";
+import { type OpenState, openState } from "./open-state.ts";
+import { ownWrites } from "./own-writes.ts";
+import type { PartsContext, SetOptions, SetPorts } from "./set-options.ts";
+
+/** Constructs the components that manage one set of add-ons, and gives access to them. */
+export class SetParts {
+  readonly names: SetNames;
+  /** Undefined if the set is not an ApplySet. */
+  readonly applySet: ApplySetKeeper | undefined;
+  readonly identity: ReturnType<typeof addonIdentity>;
+  readonly nodes: NodeEntries | undefined;
+  readonly store: StateStore;
+  readonly keeper: StateKeeper;
+  readonly cycle: CurrentView;
+  readonly feed: EngineFeed;
+  readonly removals: Removals;
+  readonly engine: Engine;
+  readonly health: Health;
+  readonly packages: Packages;
+  readonly pipeline: Pipeline;
+  readonly pauses: Pauses;
+  readonly confirmations: Confirmations;
+  readonly counts: ChangeCounts = { reports: 0, events: 0 };
+  /** How many revisions this process has stored. */
+  revisionsMade = 0;
+  /** Why the loop's last iteration has failed, and why it could not take the last snapshot. */
+  readonly failures: Map<"step" | "source", string> = new Map();
+  readonly #ports: SetPorts;
+  readonly #options: SetOptions;
+  readonly #context: PartsContext;
+  readonly #changing: ChangingFiles;
+
+  constructor(ports: SetPorts, options: SetOptions, context: PartsContext) {
+    const { clock, log } = ports;
+    const { set, tooling, intervalMs, prune } = options;
+    const { note, onChange, signal } = context;
+    const names = namesOf(set);
+    [this.#ports, this.#options, this.#context, this.names] = [ports, options, context, names];
+    this.#changing = new ChangingFiles(clock, prune.settleMs);
+    this.applySet =
+      tooling === undefined
+        ? undefined
+        : new ApplySetKeeper({ ...ports, names, tooling, intervalMs, onProblem: onChange });
+    this.identity = addonIdentity(names, this.applySet);
+    this.nodes = this.#buildNodes();
+    const state = this.#openState();
+    [this.store, this.keeper] = [state.store, state.keeper];
+    this.cycle = this.#buildView(state);
+    this.removals = this.#buildRemovals();
+    this.feed = new EngineFeed({
+      view: this.cycle,
+      engine: () => this.engine,
+      isPartial: prune.isPartial === true,
+    });
+    this.engine = this.#buildEngine();
+    this.health = this.#buildHealth();
+    this.packages = this.#buildPackages();
+    this.pipeline = this.#buildPipeline();
+    this.pauses = new Pauses({
+      engine: this.engine,
+      clock,
+      log,
+      onChange: (change) => {
+        note(pauseEntry(change, clock.now()));
+        onChange();
+      },
+      onExpiry: context.onExpiry,
+    });
+    this.confirmations = this.#buildConfirmations();
+    signal.addEventListener("abort", () => this.pauses.stop(), { once: true });
+  }
+
+  /** What the engine and the timers must remember across a restart. */
+  get saved(): SavedState {
+    return {
+      ...this.engine.state(),
+      ...this.health.saved,
+      sourceName: this.keeper.stored.source ?? this.#sourceName,
+      spentConfirmation: this.confirmations.spent,
+    };
+  }
+
+  /** The namespace of the state's Secrets. */
+  get revisionNamespace(): string {
+    return this.#options.revisions?.namespace ?? SYSTEM_NAMESPACE;
+  }
+
+  /** The file that has delayed all deletions for minutes by changing constantly. */
+  changingFile(): ChangingFile | undefined {
+    return this.#changing.file;
+  }
+
+  /** Reads the source again. */
+  async scanNow(signal: AbortSignal): Promise<void> {
+    await this.pipeline.take(await this.#ports.source.scanNow(signal), signal);
+  }
+
+  get #sourceName(): string {
+    const { source, path } = this.#options;
+    return sourceNameOf(source ?? resolve(path), this.#ports.client.defaultNamespace);
+  }
+
+  #buildNodes(): NodeEntries | undefined {
+    const [{ client, noteClient = client, clock, changeLog }, { node, isPod, isRemote, nodeAccess }] = [
+      this.#ports,
+      this.#options,
+    ];
+    if (node === undefined || isRemote === true || this.#options.prune.isPartial === true) return undefined;
+    const access = this.#context.mode === "plan" ? "read" : (nodeAccess ?? "join");
+    const isLagging = (): boolean => this.#context.term() !== undefined && this.cycle.nodesAhead.length > 0;
+    return new NodeEntries({ client: noteClient, clock, changeLog, names: this.names, node, isPod, access, isLagging });
+  }
+
+  #openState(): OpenState {
+    const [{ client, clock, log, changeLog }, { set, instance, revisions }] = [this.#ports, this.#options];
+    return openState({
+      client,
+      clock,
+      set,
+      instance,
+      namespace: revisions?.namespace ?? SYSTEM_NAMESPACE,
+      applySet: this.applySet?.id,
+      nodes: this.nodes,
+      former: this.#context.former,
+      onUnstored: ({ message }) => {
+        if (revisions?.limit)
+          log.warn("There is no history, and so no rollback: {error}; apply the output of keelson rbac", {
+            error: message,
+          });
+      },
+      onLostVersions: (versions) => {
+        const message = "A Secret of the state was deleted, so these earlier versions are lost: {versions}";
+        changeLog.report({ key: "lost versions", level: "warn", message, fields: { versions } });
+      },
+      files: () => this.cycle.situation.leader.files,
+      prepare: (state, signal) => this.cycle.load(signal, state),
+    });
+  }
+
+  #buildView({ store, keeper, merger }: OpenState): CurrentView {
+    const [{ clock }, { prune, revisions, rollbackAfterMs = 0 }] = [this.#ports, this.#options];
+    const limit = revisions?.limit ?? 0;
+    return new CurrentView({
+      keeper,
+      merger,
+      clock,
+      bodies: store.bodies,
+      nodes: this.nodes,
+      source: this.#sourceName,
+      rollbackAfterMs: limit > 0 ? rollbackAfterMs : 0,
+      parts: () => this,
+      counts: this.counts,
+      term: this.#context.term,
+      limitsOf: memoizeLast((state) => limitsOf(state, limit || (state.notes.get(state.revision)?.limit ?? 0))),
+      settleMs: prune.settleMs,
+      isSinglePass: this.#context.mode !== "daemon",
+      onEdit: this.#context.onEdit,
+    });
+  }
+
+  #buildRemovals(): Removals {
+    return new Removals({
+      view: this.cycle,
+      clock: this.#ports.clock,
+      engine: () => this.engine,
+      packages: () => this.packages,
+      waitOf: (addon) => this.health.waitOf(addon),
+      settlesAt: () => this.cycle.settlesAt,
+      distrustsUntil: () => this.cycle.distrustsUntil,
+      scanNow: (signal) => this.scanNow(signal),
+      isPlan: this.#context.mode === "plan",
+      saved: this.#context.state?.missing,
+      onReported: this.#context.mode === "plan" ? () => {} : this.#context.onEdit,
+    });
+  }
+
+  #buildEngine(): Engine {
+    const [{ client, clock, watchdog }, { prune, intervalMs }, context] = [this.#ports, this.#options, this.#context];
+    const options: EngineOptions = {
+      ...context.engine,
+      prune: { ...prune, dataSettleMs: context.mode === "daemon" ? intervalMs : 0 },
+      verdicts: this.removals,
+      beforeDeclared: async (desired) => {
+        await this.health.beforeApply(context.term(), desired);
+        await this.applySet?.declaring(desired);
+      },
+      isSearching: true,
+      onManagerMarks: () => context.onChange(),
+      webhooks: {
+        own: ownWrites({ set: this.names.set, namespace: this.revisionNamespace }),
+        retryOf: (addon) => this.cycle.control.packages?.get(addon)?.retry,
+      },
+      ...(intervalMs !== undefined && { maxRetryMs: intervalMs }),
+    };
+    return new Engine({ client, clock, identity: this.identity, watchdog }, options, context.state);
+  }
+
+  #buildHealth(): Health {
+    const [{ client, clock, log, health }, { set, prune, rollbackAfterMs = 0 }] = [this.#ports, this.#options];
+    const { mode, signal, note, onRollback, onChange, state } = this.#context;
+    return new Health(
+      {
+        ...{ client, clock, log, signal, set, note, onRollback, onChange },
+        engine: this.engine,
+        view: this.cycle,
+        isDaemon: mode === "daemon",
+        isPartial: prune.isPartial === true,
+        defaultMs: rollbackAfterMs,
+        refusal: mode === "apply" ? "keelson apply rolls back only with --wait" : undefined,
+        connection: health,
+      },
+      state,
+    );
+  }
+
+  #buildPackages(): Packages {
+    const [{ client, clock, log }, { intervalMs, render = { environment: {} }, prune }] = [this.#ports, this.#options];
+    const { mode, signal, note, isBound, onChange } = this.#context;
+    return new Packages({
+      ...{ client, clock, log, signal, note, render, intervalMs },
+      view: this.cycle,
+      stored: () => this.keeper.stored,
+      engine: this.engine,
+      names: this.names,
+      failures: this.health.failures,
+      isSinglePass: mode !== "daemon",
+      settleMs: prune.settleMs,
+      followsApis: !isBound,
+      prunes: !prune.isOff,
+      overridden: (objects) => this.pipeline.overridden(objects),
+      invalidOverrideOf: (name) => this.pipeline.invalidOverrideOf(name),
+      onChange: () => onChange(),
+    });
+  }
+
+  #buildPipeline(): Pipeline {
+    const [{ client, source }, { set, prune, revisions, environment }] = [this.#ports, this.#options];
+    const [{ mode, signal, onDirectory }, { discovery, defaultNamespace }] = [this.#context, client];
+    return new Pipeline({
+      overrides: {
+        store: new OverrideStore({ client, set, namespace: SYSTEM_NAMESPACE }),
+        defaultNamespace,
+        isPartial: prune.isPartial === true,
+        usesStored: this.#options.usesStoredOverrides,
+      },
+      environment: {
+        given: environment,
+        source,
+        write: (chosen, signal) => writeEnvironment({ client, signal }, this.names, chosen),
+        isPreview: mode === "plan",
+      },
+      isSinglePass: mode !== "daemon",
+      packages: this.packages,
+      applySet: this.applySet?.id,
+      keepsRevisions: revisions?.limit !== 0,
+      onResult: async (directory) => {
+        const offered = await resolveDesired(
+          directory.addons.input,
+          { discovery, defaultNamespace, signal },
+          this.cycle.offered,
+        );
+        this.#changing.take(directory.snapshot.lastChange);
+        this.cycle.onSource(directory, offered);
+        onDirectory(directory);
+      },
+    });
+  }
+
+  #buildConfirmations(): Confirmations {
+    const [{ clock, log, changeLog }, { state, signal, note, onChange }] = [this.#ports, this.#context];
+    return new Confirmations({
+      ...{ clock, log, changeLog },
+      engine: this.engine,
+      inventory: this.removals.reports,
+      spent: state?.spentConfirmation,
+      heldOverrides: () => this.pipeline.current?.heldOverrides?.digest,
+      removeOverrides: () => void this.pipeline.removeOverrides(signal).catch(() => {}),
+      onConfirmed: (confirmation, objects) => {
+        note(confirmationEntry(confirmation, objects, clock.now()));
+        onChange();
+      },
+    });
+  }
+}
+
+function memoizeLast<K, T>(compute: (key: K) => T): (key: K) => T {
+  let last: readonly [K, T] | undefined;
+  return (key) => {
+    if (last?.[0] !== key) last = [key, compute(key)];
+    return last[1];
+  };
+}

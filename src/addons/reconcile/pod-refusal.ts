@@ -1,0 +1,16 @@
+import type { KubeClient } from "../../kube/index.ts";
+import type { ObjectRef } from "../../object/index.ts";
+import { whyUnready } from "../../readiness/index.ts";
+import { ifAllowed } from "../health/unready-cause.ts";
+import { eventsAbout, workloadResource } from "../health/workload-pods.ts";
+
+/** Why an unready workload's controller cannot create Pods, whatever the state of its other Pods. */
+export async function readPodRefusal(
+  client: KubeClient,
+  ref: ObjectRef,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const resource = workloadResource(ref);
+  const workload = resource && (await ifAllowed(client.get(resource, ref, { signal, once: true })));
+  return workload && whyUnready({ workload, events: await ifAllowed(eventsAbout(client, workload, signal)) });
+}

@@ -1,0 +1,105 @@
+// The options that a command passes to the reconcile loop, and that the loop passes to its components.
+import type { Clock, Watchdog } from "../../async/index.ts";
+import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/index.ts";
+import type { Journal } from "../../history/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import type { ChangeLog, Logger } from "../../log/index.ts";
+import type { RenderSettings } from "../../render/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import type { Source } from "../../source/index.ts";
+import type { SavedState } from "../config-maps/saved-state.ts";
+import type { AddonSnapshot } from "../desired/pipeline.ts";
+import type { FormerState } from "../migration/former-home.ts";
+import type { Entry } from "./journal-entries.ts";
+
+/** The settings for managing one set of add-ons. */
+export interface SetOptions {
+  /** The source directory's path, as shown in messages. */
+  readonly path: string;
+  /** A name for the source, if its path is not stable; default: the path. */
+  readonly source?: string | undefined;
+  /** The name of the set; "" for the default one. */
+  readonly set: string;
+  /** `--environment`. Default: the environment that is stored in the cluster. */
+  readonly environment?: readonly string[] | undefined;
+  /** The host or Pod whose directory is the source. Omitted without leader election. */
+  readonly node?: string | undefined;
+  readonly isPod?: boolean | undefined;
+  /** See `NodeEntriesPorts.access`. Default: `join`, or `read` for a plan. */
+  readonly nodeAccess?: "join" | "update" | "read";
+  /**
+   * True if all nodes pull the same remote source. Keelson then does not check whether another node has newer files. A
+   * node's copy can still be outdated until its next poll.
+   */
+  readonly isRemote?: boolean;
+  /** Unique to this process. */
+  readonly instance: string;
+  readonly prune: PrunePolicy;
+  /**
+   * Set by a plan that predicts what a daemon will do. If `--overrides` is omitted, the plan then uses the overrides stored
+   * in the cluster instead of treating them as missing.
+   */
+  readonly usesStoredOverrides?: boolean | undefined;
+  /** How Helm and kustomize are run. */
+  readonly render?: RenderSettings;
+  /**
+   * The check interval: the longest delay between retries of an API request (default: a minute), and how long a daemon waits
+   * before it deletes plain data (default: not at all).
+   */
+  readonly intervalMs?: number;
+  /** True if leader election is off. Other running daemons are then detected by a liveness check: see `config-maps/guard.ts`. */
+  readonly isUnelected: boolean;
+  /** Whether the add-ons wait until every admission-control manifest has been applied successfully. */
+  readonly admissionWait: boolean;
+  /** The namespace for revisions, and how many are kept. No revisions are stored if this is omitted or `limit` is 0. */
+  readonly revisions?: { readonly namespace: string; readonly limit: number };
+  /** `--rollback-after`. Default 0: only add-ons annotated with `keelson.dev/rollback-after` are rolled back automatically. */
+  readonly rollbackAfterMs?: number;
+  /** The name and version of this program, for the ApplySet's tooling annotation. Omitted if no ApplySet is used. */
+  readonly tooling?: string | undefined;
+}
+
+/** The external dependencies for managing one set of add-ons. */
+export interface SetPorts {
+  /** The daemon's client is fenced: it writes only during a leadership term. */
+  readonly client: KubeClient;
+  /** The client for recording a node's directory digest, which is the only write that followers make. Default: `client`. */
+  readonly noteClient?: KubeClient;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly changeLog: ChangeLog;
+  readonly source: Pick<Source, "scanNow" | "select">;
+  readonly journal?: Pick<Journal, "append" | "flush" | "state"> | undefined;
+  readonly watchdog?: Watchdog | undefined;
+  /** Whether the API server responded to the last request. */
+  readonly health?: { readonly isAnswering: boolean; readonly unansweredAt?: number | undefined };
+}
+
+/**
+ * The command that runs the reconcile loop. The daemon runs it indefinitely, `apply` runs it until no work is left, and
+ * `plan` runs it once without writing.
+ */
+export type LoopMode = "daemon" | "apply" | "apply --wait" | "plan";
+
+/** The callbacks and state that the reconcile loop passes to its components. */
+export interface PartsContext {
+  readonly mode: LoopMode;
+  /** True if the loop executes a saved plan. Only the renders in that plan are allowed then. */
+  readonly isBound: boolean;
+  readonly state: SavedState | undefined;
+  readonly former: FormerState | undefined;
+  readonly engine: Pick<EngineOptions, "admit" | "selfCheckMs"> & { readonly listener: EngineListener };
+  /** Appends an entry to the audit journal during a leadership term. */
+  readonly note: (entry: Entry) => void;
+  /** The current leadership term; undefined unless this process is the leader. */
+  readonly term: () => Term | undefined;
+  readonly onDirectory: (directory: AddonSnapshot) => void;
+  readonly onRollback: (addon: string, cause: string) => void;
+  /** Called when a change of the state waits to be stored. */
+  readonly onEdit: () => void;
+  /** Called when the time of a pause is over. */
+  readonly onExpiry: () => void;
+  /** Called when an input of the decisions has changed. `isUrgent` asks for the status to be written soon. */
+  readonly onChange: (isUrgent?: boolean) => void;
+  readonly signal: AbortSignal;
+}

@@ -1,0 +1,42 @@
+import type { HookEvent } from "../../history/index.ts";
+import type { Origin } from "../../manifest/index.ts";
+import type { FieldChange, JsonObject, KubeObject, ObjectRef } from "../../object/index.ts";
+import type { Descriptor, ShownValue } from "../../source/index.ts";
+import type { Dependency } from "../desired/rules.ts";
+
+/** The data about an add-on that is not in its status. */
+export interface AddonDetails {
+  /** The add-on's `keelson.yaml` with overrides applied. Undefined unless the add-on is a valid package. */
+  readonly descriptor: Descriptor | undefined;
+  readonly hooks: readonly HookReport[];
+  /** The overrides that patch the add-on's `keelson.yaml`. */
+  readonly overrides: readonly { readonly origin: Origin; readonly patch: JsonObject }[];
+  /**
+   * The values of the add-on's Helm chart, if it has one, with secrets masked. `values` and `pending` are computed on
+   * demand, because only the add-on's detail page needs them.
+   */
+  readonly values: () => readonly ShownValue[] | undefined;
+  readonly pending: () => readonly PendingChange[];
+  /** The objects whose secret values the add-on's Pods may print. They are not masked: never show them. */
+  readonly secretObjects: () => readonly KubeObject[];
+  /** The dependencies of all add-ons, not only of this one. */
+  readonly dependencies: readonly Dependency[];
+}
+
+/** One object that will be added, changed or removed when the add-on's version in the source is applied. */
+export interface PendingChange {
+  readonly action: "added" | "changed" | "removed";
+  readonly object: ObjectRef;
+  readonly fields: readonly FieldChange[];
+}
+
+/** The state of one chart hook for one hook event. */
+export interface HookReport {
+  readonly object: ObjectRef;
+  readonly event: HookEvent;
+  /** `idle`: the hook's event is not in progress. */
+  readonly state: "idle" | "pending" | "running" | "succeeded" | "failed";
+  readonly failure?: string | undefined;
+  /** The time of the next retry, in milliseconds since the epoch. */
+  readonly retryAt?: number | undefined;
+}

@@ -1,0 +1,44 @@
+/**
+ * # status: reports the state of the add-ons
+ *
+ * Builds the status report and writes it to the status ConfigMap. It also produces the log lines, Events and metric
+ * values, and explains why deletions are blocked.
+ *
+ * Within `addons`, it may import every folder except `control` and `reconcile`.
+ */
+
+export type { AddonDetails } from "./addon-details.ts";
+export { withGroupedAddons } from "./addon-groups.ts";
+export { automaticPinOf, pauseReport, pinReport } from "./control-reports.ts";
+export { heldReport } from "./held.ts";
+export {
+  type Covered,
+  confirmationOf,
+  isListed,
+  listIdOf,
+  shownIn,
+  withDigests,
+} from "./held-confirmation.ts";
+export {
+  canConfirm,
+  DATA_WARNINGS,
+  describeItem,
+  describeItems,
+  type ExplainedOutcome,
+  type Explanation,
+  explainRemovals,
+  type HeldItem,
+  isData,
+  sizeOf,
+} from "./held-explanation.ts";
+export { commandsForRejected, nextCommandsOf, readerOf } from "./next-commands.ts";
+export { pausedChangesOf } from "./paused-changes.ts";
+export { prunePolicyFrom } from "./prune-settings.ts";
+export { readReverted } from "./reverted-store.ts";
+export { lagOf } from "./source-state.ts";
+export { stagesOf, unreportedIn } from "./stages.ts";
+export { describeAbsence, problemReports, withHeldChanges } from "./status.ts";
+export { byUrgency } from "./status-files.ts";
+export { type OverridesReport, overridesReport } from "./status-overrides.ts";
+export type * from "./status-reports.ts";
+export type { AddonObserver, AddonView } from "./view.ts";

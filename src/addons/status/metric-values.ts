@@ -1,0 +1,82 @@
+import type { DesiredSet, EngineMetrics } from "../../engine/index.ts";
+import type { JournalState } from "../../history/index.ts";
+import type { LeaderState } from "../../leader-election/index.ts";
+import type { ControllerMetrics, HistoryMetrics } from "../../metrics/index.ts";
+import { activeChart } from "./addon-versions.ts";
+import { automaticPins } from "./control-reports.ts";
+import { activeArtifact, newestRevision } from "./source-state.ts";
+import type { StageParts } from "./stages.ts";
+import { problemReports } from "./status.ts";
+
+/** The metrics before the engine exists. */
+const NOTHING_YET: EngineMetrics = {
+  isSynced: false,
+  isReachable: false,
+  isConverged: false,
+  isHealthy: false,
+  objects: [],
+  converged: 0,
+  blocked: 0,
+  failed: [],
+  steps: [],
+  held: [],
+  leftOver: 0,
+  conflicts: 0,
+  unavailableKinds: 0,
+};
+
+/** The parts of the controller that metrics are read from. */
+export interface CountedParts extends StageParts {
+  readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; metricValues(): EngineMetrics };
+  /** The number of revisions that this process has stored. */
+  readonly revisionsMade: number;
+  readonly health: { readonly dependencies: readonly { readonly addon: string }[] };
+  readonly pauses: { readonly current: readonly unknown[] };
+}
+
+/** The controller's metrics. `parts` is undefined until the cluster has responded. */
+export function controllerMetrics(of: {
+  readonly parts: CountedParts | undefined;
+  /** See `StatusInput.errors`. */
+  readonly errors: readonly string[];
+  readonly leader: LeaderState;
+  readonly journal: JournalState | undefined;
+}): ControllerMetrics {
+  const { parts, errors, leader, journal } = of;
+  // Leave unavailable kinds out of the problem count, because they have their own metric.
+  const withoutKinds = { remarks: parts?.engine.desired.remarks ?? [], unavailable: new Map<string, never>() };
+  return {
+    controller: "addon",
+    isLeading: leader.kind === "leading",
+    ...(parts?.engine.metricValues() ?? NOTHING_YET),
+    problems: problemReports(parts?.cycle.source?.snapshot, withoutKinds, errors).length,
+    ...(leader.kind === "leading" && parts && leaderMetrics(parts)),
+    history: parts === undefined ? undefined : historyMetrics(parts, journal),
+  };
+}
+
+/** Only the leader reports these metrics, so that an alert fires once for each add-on. */
+function leaderMetrics({ cycle, packages, health }: CountedParts): Partial<ControllerMetrics> {
+  const { state, situation } = cycle;
+  return {
+    packages: packages.views.map((each) => ({ ...each, chart: activeChart(state.addons.get(each.name)) })),
+    artifact: activeArtifact(cycle),
+    rolledBack: automaticPins(situation).flatMap(({ addon }) => addon ?? []),
+    waiting: health.dependencies.map(({ addon }) => addon),
+  };
+}
+
+function historyMetrics(parts: CountedParts, journal: JournalState | undefined): HistoryMetrics {
+  const { cycle, revisionsMade, pauses } = parts;
+  const { setPin, pins } = cycle.situation.requests;
+  return {
+    revision: newestRevision(cycle),
+    recorded: revisionsMade,
+    heldRevision: setPin,
+    pinnedAddons: pins.size + automaticPins(cycle.situation).length,
+    pauses: pauses.current.length,
+    isJournalWritable: journal?.writeError === undefined,
+    journalGaps: journal?.gaps ?? 0,
+    journalLostLines: journal?.lost ?? 0,
+  };
+}

@@ -1,0 +1,155 @@
+import type { EngineStatus } from "../../engine/index.ts";
+import { isHeld } from "../../engine/index.ts";
+import { compareText } from "../../object/index.ts";
+import { addonNamed } from "../config-maps/addon.ts";
+import type { PackageView } from "../desired/package-view.ts";
+import { type DesiredRow, rowsByAddon } from "../health/addon-rows.ts";
+import type { DependencyReport } from "../health/dependencies.ts";
+import type { UpgradeReport } from "../health/upgrade-facts.ts";
+import type { VersionReport } from "./addon-versions.ts";
+import { type AddonStage, CURRENT, hasFailed, type Stages } from "./stages.ts";
+import type { KnownObjects } from "./status-files.ts";
+import { byUrgency } from "./status-files.ts";
+import type { AddonStatus, FileState, FileStatus } from "./status-reports.ts";
+
+/** The data from which each add-on's status is computed. */
+export interface AddonsInput {
+  /** The statuses of all files, before the list is truncated. */
+  readonly files: readonly FileStatus[];
+  readonly engine: EngineStatus;
+  readonly known: KnownObjects;
+  readonly packages: readonly PackageView[];
+  readonly stages: Stages;
+  /** The add-ons that have an object which waits for a dependency. */
+  readonly delayed?: ReadonlySet<string>;
+  /** The add-ons with an edit that has not reached the engine. */
+  readonly edited?: readonly (string | undefined)[];
+  /** The fields of an add-on's status that come from its record in the state. */
+  readonly recordOf?: (
+    addon: string,
+    of: { readonly rows: readonly DesiredRow[]; readonly files: PackageView | undefined },
+  ) => VersionReport & Pick<AddonStatus, "errorDigest">;
+  readonly dependencies?: readonly DependencyReport[];
+  readonly upgrades?: readonly UpgradeReport[];
+  /** Warnings to show in addition to the packages' own warnings. */
+  readonly warnings?: readonly (readonly [addon: string, message: string])[] | undefined;
+}
+
+type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
+  readonly isOutOfSync?: boolean;
+  readonly isHeld?: boolean;
+};
+
+/** One status for each add-on, by name. Pure. */
+export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
+  const { engine, known, packages, stages } = input;
+  const [rows, warned] = [rowsByAddon(known), warningsByAddon(input)];
+  const views = new Map(packages.map((each) => [each.name, each]));
+  return [...partsByAddon(input)]
+    .sort(([a], [b]) => compareText(a, b))
+    .map(([name, own]): AddonStatus => {
+      const sum = (count: "objects" | "converged" | "ready"): number =>
+        own.reduce((total, part) => total + part[count], 0);
+      const [objects, converged, ready] = [sum("objects"), sum("converged"), sum("ready")];
+      const state = byUrgency(own)[0]?.state ?? "ready";
+      const asDeclared =
+        engine.isSynced && converged === objects && state !== "broken" && !own.some(({ isOutOfSync }) => isOutOfSync);
+      const [warnings, files, stage] = [warned.get(name) ?? [], views.get(name), stages.get(name) ?? CURRENT];
+      const { errorDigest, ...versions } = input.recordOf?.(name, { rows: rows.get(name) ?? [], files }) ?? {};
+      const held = own.filter((part) => part.isHeld).length;
+      return {
+        ...addonNamed(name, files === undefined ? [] : [files]),
+        state,
+        asDeclared,
+        healthy: engine.isSynced && ready === objects,
+        objects,
+        converged,
+        ready,
+        ...stageReport(name, stage, input),
+        ...(stage.stage === "hooks" && files?.hook && { hook: files.hook }),
+        ...(stage.stage === "failed" && files?.failedHook !== undefined && { failedHook: files.failedHook }),
+        ...versions,
+        ...(errorDigest && ["broken", "failed"].includes(state) && { errorDigest }),
+        ...(held > 0 && { held }),
+        ...(warnings.length === 0 ? {} : { warnings }),
+      };
+    });
+}
+
+/** Everything that counts towards the state of each add-on. An add-on without any part is not listed. */
+function partsByAddon(input: AddonsInput): ReadonlyMap<string, readonly Part[]> {
+  const { files, engine, known, stages, delayed = [], edited = [] } = input;
+  const parts = new Map<string, Part[]>();
+  const add = (addon: string | undefined, part: Part): void => {
+    if (addon === undefined) return;
+    const list = parts.get(addon) ?? [];
+    if (list.push(part) === 1) parts.set(addon, list);
+  };
+  const outOfSync = (state: FileState): Part => ({ state, objects: 0, converged: 0, ready: 0, isOutOfSync: true });
+  for (const file of files) add(file.addon, file);
+  for (const { addon } of engine.kept.filter(isHeld)) add(addon, { ...outOfSync("failed"), isHeld: true });
+  const failed = [
+    ...[...engine.failures.keys(), ...engine.blocked.keys()].map((key) => known.addonOf(key)),
+    ...[...stages].flatMap(([name, each]) => (hasFailed(each) ? name : [])),
+  ];
+  const progressing = [
+    ...engine.waiting.flatMap(({ live, reason }) => (reason === undefined ? [] : known.addonOf(live.key))),
+    ...engine.paused.map(({ step }) => known.addonOf(step.key)),
+    ...engine.kept.flatMap(({ addon, filter }) => (filter === "paused" ? addon : [])),
+    ...[...stages].flatMap(([name, { isUnderWay, isBehind }]) => (isUnderWay || isBehind ? name : [])),
+    ...delayed,
+    ...edited,
+  ];
+  for (const name of failed) add(name, outOfSync("failed"));
+  for (const name of progressing) add(name, outOfSync("progressing"));
+  // A package may have no files with objects, for example if it is unmanaged or has only hooks.
+  for (const { name, state, objects } of input.packages)
+    if (state === "unmanaged" || (state === "current" && objects.length === 0))
+      add(name, { state: "ready", objects: 0, converged: 0, ready: 0 });
+  for (const [name, { stage }] of stages) if (stage === "control-error") parts.get(name)?.push(outOfSync("failed"));
+  return parts;
+}
+
+function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<string, readonly string[]> {
+  const all = new Map(packages.map(({ name, warnings: own = [] }) => [name, own]));
+  for (const [name, message] of warnings) all.set(name, [...(all.get(name) ?? []), message]);
+  return all;
+}
+
+/** Which version of an add-on is active, and why. */
+function stageReport(
+  name: string,
+  { stage, reason, explanation, isBlocked, revision, renamedTo }: AddonStage,
+  input: AddonsInput,
+): Pick<AddonStatus, "stage" | "title" | "message" | "next" | "pending" | "blocked" | "revision" | "renamedTo"> {
+  // Check whether the add-on waits for a dependency or has an unhealthy upgrade, even if the source's version is already
+  // active. Individual objects may still be waiting, and the upgrade may not be healthy yet.
+  const wait = stage === "current" || stage === "waiting" ? describeWait(name, input) : undefined;
+  const message = wait ?? describeUpgrade(name, input) ?? reason;
+  return {
+    stage: wait === undefined ? stage : "waiting",
+    ...(explanation && { title: explanation.title }),
+    ...(message !== undefined && { message }),
+    ...(explanation?.next.length ? { next: explanation.next } : {}),
+    ...((isBlocked || input.delayed?.has(name) === true) && { pending: true }),
+    ...(isBlocked && { blocked: true }),
+    ...(revision !== undefined && { revision }),
+    ...(renamedTo && { renamedTo }),
+  };
+}
+
+function describeWait(name: string, { dependencies = [] }: AddonsInput): string | undefined {
+  const wait = dependencies.find(({ addon }) => addon === name);
+  return wait && `waiting for ${wait.after.join(", ")} since ${wait.since}: ${wait.reason}`;
+}
+
+function describeUpgrade(name: string, { upgrades = [] }: AddonsInput): string | undefined {
+  const upgrade = upgrades.find(({ addon }) => addon === name);
+  if (upgrade?.reason === undefined) return undefined;
+  const { revision, rollbackAfter, reason, suspended } = upgrade;
+  const outlook =
+    suspended === undefined
+      ? `it is rolled back to revision ${revision} after ${rollbackAfter} without progress`
+      : `it is not rolled back, because ${suspended}`;
+  return `the upgrade is not healthy (${reason}); ${outlook}`;
+}

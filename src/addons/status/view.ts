@@ -1,0 +1,29 @@
+import type { Change, Engine } from "../../engine/index.ts";
+import type { LeaderState } from "../../leader-election/index.ts";
+import type { SetNames } from "../config-maps/identity.ts";
+import type { AddonDetails } from "./addon-details.ts";
+import type { StatusReport } from "./status-reports.ts";
+
+/** Observes a running controller, for the dashboard. Called synchronously; must not throw. */
+export interface AddonObserver {
+  /** Called after each write that the engine attempts, including failed writes. */
+  onChange(change: Change): void;
+  /** Called when the data in an {@link AddonView} may have changed. */
+  onStatus(): void;
+  /** Called when a status report was computed. Reports are computed only as often as the status is written. */
+  onReport(report: StatusReport): void;
+}
+
+/** A live view of a running controller. Each property has its current value when it is read. */
+export interface AddonView {
+  readonly names: SetNames;
+  readonly engine: Engine;
+  readonly leader: LeaderState;
+  /** The newest revision that is known; undefined before the first. */
+  readonly revision: number | undefined;
+  /** Computes the status with all add-ons and files. This iterates over all objects. */
+  status(): StatusReport;
+  /** A digest of what the source declares for an add-on, or for all add-ons. It covers changes that are not rendered yet. */
+  sourceDigest(addon?: string): string;
+  readonly details: (addon: string) => AddonDetails;
+}

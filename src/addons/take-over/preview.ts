@@ -1,0 +1,108 @@
+import { systemClock } from "../../async/index.ts";
+import type { Render } from "../../history/index.ts";
+import { type ObjectRef, parseApiVersion } from "../../object/index.ts";
+import { readinessOf } from "../../readiness/index.ts";
+import type { RenderSettings } from "../../render/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { renderManifests, type ValidPackage } from "../../source/index.ts";
+import { CapabilityReader } from "../packages/capabilities.ts";
+import type { NextUpgrade } from "../packages/next-upgrade.ts";
+import type { TakeOverContext } from "./candidate.ts";
+import type { HelmRelease } from "./helm-release.ts";
+import type { Located } from "./managers.ts";
+import { type OtherManager, otherManagersOf } from "./other-managers.ts";
+
+type Previewing = Term & { readonly settings: RenderSettings };
+type Output = Pick<Render, "objects" | "hooks">;
+
+/** What would become of a Helm release if a package took it over. */
+interface TakeOverPreview {
+  /** Why the take-over would be an upgrade. Each reason is worded to follow "the release". */
+  readonly reasons: readonly string[];
+  /** The managers that the take-over would wait for. */
+  readonly managers: readonly OtherManager[];
+  /** The objects that are not ready now, as `KIND NAME`. */
+  readonly unready: readonly string[];
+  /** Undefined if no revision is deployed. */
+  readonly next: NextUpgrade | undefined;
+}
+
+/**
+ * Compares a Helm release with a package that is in no source yet, as its take-over and its next upgrade would. Overrides are
+ * not applied. Writes nothing.
+ */
+export async function previewTakeOver(
+  release: HelmRelease,
+  found: ValidPackage,
+  previewing: Previewing,
+): Promise<TakeOverPreview> {
+  const { upgradeReasons } = await import("./take-over.ts");
+  const { nextUpgrade } = await import("../packages/next-upgrade.ts");
+  const context = await contextOf(found, previewing);
+  const { runs, ...compared } = await upgradeReasons(release, found, context);
+  const next = release.deployed && (await nextUpgrade(release.deployed, found, context));
+  return { ...compared, unready: unreadyAmong(runs), next };
+}
+
+/** What would become of objects without a Helm release if a package took them over. */
+interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers" | "unready"> {
+  readonly render: Output;
+  /** The package's objects, with the namespaces that they get. */
+  readonly refs: readonly ObjectRef[];
+}
+
+/**
+ * Compares a package of any kind with the objects that run, as {@link previewTakeOver} does with a release.
+ *
+ * @param isExpected whether an object may be missing or change
+ */
+export async function previewObjects(
+  found: ValidPackage,
+  isExpected: (ref: ObjectRef) => boolean,
+  previewing: Previewing,
+): Promise<ObjectsPreview> {
+  const { dryRun, listed } = await import("./dry-run.ts");
+  const { closestRender } = await import("./objects.ts");
+  const { markedAmong } = await import("./wait.ts");
+  const context = await contextOf(found, previewing);
+  const plain = found.descriptor.spec.chart === undefined ? await previewRender(found, previewing) : undefined;
+  const { render, runs } =
+    plain === undefined
+      ? await closestRender(found, false, context)
+      : { render: plain, runs: await dryRun(plain.objects, [], context) };
+  const failure = runs.find((run) => run.failure !== undefined)?.failure;
+  if (failure !== undefined) throw failure;
+  const refOfRun = ({ object, target }: (typeof runs)[number]): ObjectRef => ({
+    group: parseApiVersion(object.apiVersion).group,
+    kind: object.kind,
+    namespace: target.namespace ?? "",
+    name: target.name,
+  });
+  const changes = runs.flatMap((run) => (isExpected(refOfRun(run)) ? [] : run.changes));
+  return {
+    render,
+    refs: runs.map(refOfRun),
+    unready: unreadyAmong(runs),
+    reasons: changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`],
+    managers: await otherManagersOf(markedAmong(runs), context),
+  };
+}
+
+/** Renders a package for the cluster, as its installation would. */
+export async function previewRender(found: ValidPackage, previewing: Previewing): Promise<Output> {
+  if (found.tree === undefined) return { objects: renderManifests(found), hooks: [] };
+  return (await contextOf(found, previewing)).renders.first(false);
+}
+
+function unreadyAmong(runs: readonly Located[]): readonly string[] {
+  return runs.flatMap(({ object, live }) =>
+    live === undefined || readinessOf(live).kind === "Current" ? [] : `${object.kind} ${object.name}`,
+  );
+}
+
+async function contextOf(found: ValidPackage, { settings, client, signal }: Previewing): Promise<TakeOverContext> {
+  const { ProgramRenders } = await import("../packages/program-renders.ts");
+  const programs = new ProgramRenders(settings, new CapabilityReader(systemClock));
+  const renders = programs.rendersOf(found, { client, signal, isPlan: false });
+  return { client, signal, renders, accepted: undefined, overridden: (objects) => objects };
+}
