@@ -2,15 +2,16 @@
 
 /** Each layer lists its own folders and those of all lower layers. */
 const layer0 = ["errors", "async", "loopback", "appearance"];
-const layer1 = [...layer0, "object", "gotemplate", "log", "metrics"];
+const layer1 = [...layer0, "object", "log", "metrics"];
 const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness", "webhooks"];
 const layer3 = [...layer2, "engine", "history", "leader-election", "runtime"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
-  (part) => `controllers/sriov/${part}`,
+  (part) => `sriov/controllers/${part}`,
 );
-const layer4 = [...layer3, "addons", ...sriov];
+const templates = ["sriov/gotemplate", "sriov/templates"];
+const layer4 = [...layer3, "addons", ...templates, ...sriov];
 const layer5 = [...layer4, "config", "setup", "apiserver"];
-const layer6 = [...layer5, "operations", "import", "http", "dashboard"];
+const layer6 = [...layer5, "operations", "sriov/commands", "import", "http", "dashboard"];
 
 const LAYERS = {
   errors: [],
@@ -18,7 +19,6 @@ const LAYERS = {
   loopback: [],
   appearance: [],
   object: layer0,
-  gotemplate: layer0,
   // Folders of the same layer may not import each other, unless listed here.
   log: layer0,
   metrics: layer0,
@@ -34,25 +34,28 @@ const LAYERS = {
   // The controller runtime.
   runtime: [...layer2, "leader-election"],
   addons: layer3,
-  "controllers/sriov/api": layer3,
-  "controllers/sriov/original": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/config": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/policies": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/networks": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/pools": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/drain": [...layer3, "controllers/sriov/api"],
-  "controllers/sriov/webhook": [...layer3, "controllers/sriov/api"],
+  "sriov/gotemplate": layer0,
+  "sriov/templates": [...layer2, "sriov/gotemplate"],
+  "sriov/controllers/api": layer3,
+  "sriov/controllers/original": [...layer3, "sriov/controllers/api"],
+  "sriov/controllers/config": [...layer3, ...templates, "sriov/controllers/api"],
+  "sriov/controllers/policies": [...layer3, "sriov/controllers/api"],
+  "sriov/controllers/networks": [...layer3, "sriov/controllers/api"],
+  "sriov/controllers/pools": [...layer3, "sriov/controllers/api"],
+  "sriov/controllers/drain": [...layer3, "sriov/controllers/api"],
+  "sriov/controllers/webhook": [...layer3, "sriov/controllers/api"],
   // Simulates the node agents in a cluster without nodes.
-  "controllers/sriov/simulation": [...layer3, "controllers/sriov/api"],
+  "sriov/controllers/simulation": [...layer3, "sriov/controllers/api"],
   config: layer2,
   setup: [...layer4, "config", "apiserver"],
   // The logic of the commands that run once and exit.
   operations: layer5,
+  "sriov/commands": layer5,
   // The HTTP server gets everything from higher layers by dependency injection.
   http: layer1,
   // The public API. It must not include the daemon's setup.
   library: [...layer4, "apiserver"],
-  dashboard: [...layer5, "operations", "http"],
+  dashboard: [...layer5, "operations", "sriov/commands", "http"],
   import: [...layer5, "operations"],
   daemon: layer6,
   sandbox: [...layer6, "daemon"],

@@ -21,7 +21,7 @@ const project = (name: string, include: string[], options: Record<string, unknow
 const withProcesses = { hookTimeout: 120_000 };
 
 const CRASHES = ["test/faults/history.test.ts"];
-const TEMPLATES = ["src/gotemplate/differential.test.ts"];
+const TEMPLATES = ["src/sriov/gotemplate/differential.test.ts"];
 /** The slowest tests of commands, which run Helm or kustomize many times. */
 const COMMANDS = [
   "src/cli/{conversions,import-argo-sources,import-flux,kept-passwords,left-passwords,rollbacks}.test.ts",

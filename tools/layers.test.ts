@@ -73,7 +73,7 @@ const cases: readonly (readonly [claim: string, file: string, content: string, r
 
 const targets: Readonly<Record<string, string>> = {
   ...Object.fromEntries(
-    ["object", "kube", "apiserver", "controllers/sriov/config", "cli"].map((folder) => [
+    ["object", "kube", "apiserver", "sriov/controllers/config", "cli"].map((folder) => [
       `src/${folder}/index.ts`,
       constant,
     ]),

@@ -3,8 +3,8 @@
 // process.
 import type { ChildProcess } from "node:child_process";
 import { join } from "node:path";
-import { render } from "../../src/controllers/sriov/config/samples.case.ts";
-import { TemplateFolder } from "../../src/source/index.ts";
+import { render } from "../../src/sriov/controllers/config/samples.case.ts";
+import { TemplateFolder } from "../../src/sriov/templates/index.ts";
 import type { AuditedRequest } from "../../test/control-plane/audit-log.ts";
 import { repositoryRoot } from "../../test/control-plane/binaries.ts";
 import { startControlPlane } from "../../test/control-plane/control-plane.ts";

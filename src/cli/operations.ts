@@ -39,10 +39,6 @@ export {
   retry,
   rollback,
   showRevision,
-  sriovConfirm,
-  sriovMigrate,
-  sriovPlan,
-  sriovStatus,
   status,
   sync,
   unpause,
@@ -52,3 +48,4 @@ export {
   watchStatus,
 } from "../operations/index.ts";
 export { demo, sandbox } from "../sandbox/index.ts";
+export { sriovConfirm, sriovMigrate, sriovPlan, sriovStatus } from "../sriov/commands/index.ts";

@@ -1,11 +1,11 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { readEnvironment, requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { Dashboard, type DashboardOptions } from "../dashboard/index.ts";
 import { createClient, type KubeClient, withToken } from "../kube/index.ts";
 import { silentLogger } from "../log/index.ts";
 import { plan } from "../operations/index.ts";
 import type { OperationIo } from "../setup/index.ts";
+import { readEnvironment, requireEnvironment } from "../sriov/controllers/api/index.ts";
 import type { Connection } from "./connect-when-configured.ts";
 
 /**

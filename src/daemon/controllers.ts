@@ -1,7 +1,6 @@
 import { AddonController, type LeaderReport } from "../addons/index.ts";
 import { systemClock } from "../async/index.ts";
 import type { ControllerName, Settings } from "../config/index.ts";
-import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { assertNever, KeelsonError } from "../errors/index.ts";
 import {
   CONTROLLER_MANAGER_LEASE,
@@ -14,6 +13,7 @@ import { isLoopbackName } from "../loopback/index.ts";
 import type { Metrics } from "../metrics/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { addonSource, admissionSource, buildElector, setOptions } from "../setup/index.ts";
+import { requireEnvironment } from "../sriov/controllers/api/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { buildSriov, buildSriovConfig, manifestsOf } from "./sriov.ts";
 

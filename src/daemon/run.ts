@@ -1,13 +1,13 @@
 import { SYSTEM_NAMESPACE } from "../addons/index.ts";
 import { systemClock, Watchdog } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { requireEnvironment } from "../controllers/sriov/api/index.ts";
 import { isAborted, type KeelsonError } from "../errors/index.ts";
 import { createEventRecorder } from "../kube/index.ts";
 import { ChangeLog } from "../log/index.ts";
 import type { Metrics, MetricValues } from "../metrics/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { ApiHealth, instanceName, openJournal } from "../setup/index.ts";
+import { requireEnvironment } from "../sriov/controllers/api/index.ts";
 import { buildDashboard } from "./build-dashboard.ts";
 import { connectWhenConfigured } from "./connect-when-configured.ts";
 import { buildControllers, requireSettings, startLine } from "./controllers.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { type NodePolicy, parseInterface, parsePolicy } from "../controllers/sriov/api/index.ts";
+import { type NodePolicy, parseInterface, parsePolicy } from "../sriov/controllers/api/index.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 
 const policy = (name: string, vendor: string, node = {}): NodePolicy =>

@@ -1,3 +1,5 @@
+import type { SriovMetrics } from "../metrics/index.ts";
+import { fieldOf, type KubeObject } from "../object/index.ts";
 import {
   DRAIN_COMPLETE,
   DRAINING,
@@ -11,9 +13,7 @@ import {
   selectsInterface,
   selectsNode,
   syncProblemOf,
-} from "../controllers/sriov/api/index.ts";
-import type { SriovMetrics } from "../metrics/index.ts";
-import { fieldOf, type KubeObject } from "../object/index.ts";
+} from "../sriov/controllers/api/index.ts";
 
 /** The requested and actual numbers of virtual functions (VFs) on a node. */
 export interface Functions {

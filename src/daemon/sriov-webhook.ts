@@ -1,8 +1,8 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { runAdmissionWebhook } from "../controllers/sriov/webhook/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { connect } from "../setup/index.ts";
+import { runAdmissionWebhook } from "../sriov/controllers/webhook/index.ts";
 
 /** The admission webhook's server settings. */
 export interface WebhookServer {

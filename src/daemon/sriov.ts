@@ -1,5 +1,10 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
+import type { LeaderElector } from "../leader-election/index.ts";
+import type { SriovMetrics } from "../metrics/index.ts";
+import { isJsonObject } from "../object/index.ts";
+import { Informer, type InformerOptions, Manager, type Runnable } from "../runtime/index.ts";
+import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -14,16 +19,16 @@ import {
   parsePolicy,
   requireEnvironment,
   SUPPORTED_NICS,
-} from "../controllers/sriov/api/index.ts";
-import { SriovOperatorConfigController } from "../controllers/sriov/config/index.ts";
-import { createDrainController, projectNode, projectNodeState } from "../controllers/sriov/drain/index.ts";
-import { createNetworkController } from "../controllers/sriov/networks/index.ts";
+} from "../sriov/controllers/api/index.ts";
+import { SriovOperatorConfigController } from "../sriov/controllers/config/index.ts";
+import { createDrainController, projectNode, projectNodeState } from "../sriov/controllers/drain/index.ts";
+import { createNetworkController } from "../sriov/controllers/networks/index.ts";
 import {
   hasOwnTemplates,
   type OriginalPod,
   originalPods,
   YieldingElector,
-} from "../controllers/sriov/original/index.ts";
+} from "../sriov/controllers/original/index.ts";
 import {
   createPolicyController,
   PLUGIN_MAP,
@@ -31,14 +36,9 @@ import {
   projectPluginMap,
   projectPolicyNode,
   projectPolicyNodeState,
-} from "../controllers/sriov/policies/index.ts";
-import { createOffloadController } from "../controllers/sriov/pools/index.ts";
-import type { LeaderElector } from "../leader-election/index.ts";
-import type { SriovMetrics } from "../metrics/index.ts";
-import { isJsonObject } from "../object/index.ts";
-import { Informer, type InformerOptions, Manager, type Runnable } from "../runtime/index.ts";
-import { buildSriovElector, bundledTemplates } from "../setup/index.ts";
-import { TemplateFolder } from "../source/index.ts";
+} from "../sriov/controllers/policies/index.ts";
+import { createOffloadController } from "../sriov/controllers/pools/index.ts";
+import { TemplateFolder } from "../sriov/templates/index.ts";
 import type { RunnableController, SharedPorts } from "./runnable-controller.ts";
 import { countFunctions, sriovMetrics } from "./sriov-metrics.ts";
 

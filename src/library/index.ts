@@ -42,15 +42,6 @@ export {
   type Step,
 } from "../engine/index.ts";
 export { type Disposition, ERROR_CODES, type ErrorCode, isKeelsonError, KeelsonError } from "../errors/index.ts";
-// Go templates.
-export {
-  type ExtraFunction,
-  type MissingKey,
-  type ParseOptions,
-  parseTemplate,
-  type Template,
-  type TemplateData,
-} from "../gotemplate/index.ts";
 // The Kubernetes API client.
 export {
   type ApiResource,
@@ -142,11 +133,18 @@ export {
   DirectorySource,
   type DirectorySourceOptions,
   loadDirectoryOnce,
-  type RenderedFolder,
-  type RenderOptions,
   type Source,
   type SourceListener,
-  TemplateFolder,
 } from "../source/index.ts";
+// Go templates.
+export {
+  type ExtraFunction,
+  type MissingKey,
+  type ParseOptions,
+  parseTemplate,
+  type Template,
+  type TemplateData,
+} from "../sriov/gotemplate/index.ts";
+export { type RenderedFolder, type RenderOptions, TemplateFolder } from "../sriov/templates/index.ts";
 export { clientOfApiServer } from "./api-server-client.ts";
 export { engineListener, prunePolicy } from "./engine-defaults.ts";

@@ -1,6 +1,5 @@
 import { KeelsonError } from "../errors/index.ts";
-import type { TemplateData } from "../gotemplate/index.ts";
-import { isJsonObject } from "../object/index.ts";
+import { isJsonObject, type JsonObject } from "../object/index.ts";
 import { describeLfsPointer } from "./lfs-pointer.ts";
 import { lineAt, readDocuments } from "./yaml/index.ts";
 
@@ -9,7 +8,7 @@ import { lineAt, readDocuments } from "./yaml/index.ts";
  *
  * @throws KeelsonError InvalidYaml with FILE:LINE
  */
-export function readValues(source: string | Uint8Array, file: string): TemplateData {
+export function readValues(source: string | Uint8Array, file: string): JsonObject {
   const [first, second] = readDocuments(source);
   if (first === undefined) return {};
   const refuse = (document: typeof first, why: string): never => {
@@ -21,5 +20,5 @@ export function readValues(source: string | Uint8Array, file: string): TemplateD
   if (!isJsonObject(first.value))
     return refuse(first, describeLfsPointer(source) ?? "values are a mapping of names to values");
   // The cast is safe: the parser produces only JSON values and bigints.
-  return first.value as TemplateData;
+  return first.value as JsonObject;
 }

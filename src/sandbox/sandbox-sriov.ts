@@ -1,9 +1,9 @@
 import type { ApiServer } from "../apiserver/index.ts";
 import { systemClock } from "../async/index.ts";
-import { simulateNodes } from "../controllers/sriov/simulation/index.ts";
 import { messageOf } from "../errors/index.ts";
 import type { OperationIo } from "../setup/index.ts";
 import { clientOfServer } from "../setup/index.ts";
+import { simulateNodes } from "../sriov/controllers/simulation/index.ts";
 
 /** The SR-IOV operator's usual namespace. The SriovNetworkNodeStates of the simulated nodes are in this namespace. */
 export const SRIOV_NAMESPACE = "sriov-network-operator";

@@ -1,6 +1,5 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { SRIOV_LEASE } from "../controllers/sriov/api/index.ts";
 import { messageOf } from "../errors/index.ts";
 import {
   type ApiResource,
@@ -24,6 +23,7 @@ import {
 import { ChangeLog, type Logger } from "../log/index.ts";
 import type { RequestMeter } from "../metrics/index.ts";
 import { groupKindKey } from "../object/index.ts";
+import { SRIOV_LEASE } from "../sriov/controllers/api/index.ts";
 import { advisingClient } from "../webhooks/index.ts";
 import { withDefaultNamespace } from "./default-namespace.ts";
 import { instanceName, isInstanceGone } from "./instance.ts";

@@ -2,8 +2,7 @@
  * # source: files to snapshots
  *
  * `directory/` scans and watches the add-on directory, `artifact/` pulls it from an OCI registry, and `git/` from Git.
- * `packages/` finds packages, which are folders with a `keelson.yaml` descriptor. {@link TemplateFolder} renders Go
- * templates.
+ * `packages/` finds packages, which are folders with a `keelson.yaml` descriptor.
  *
  * `sops/` decrypts files as they are read, and `values-from/` adds the values that a caller has read from the cluster.
  * `variables/` substitutes Flux's variables, and `folders/` lists a folder without a kustomization as Flux or Argo CD does.
@@ -21,7 +20,7 @@ export type { DirectoryFile } from "./bundles/bundle.ts";
 export { packBundle, partName } from "./bundles/bundle.ts";
 export { readDirectory } from "./bundles/read-directory.ts";
 export { withBundles } from "./bundles/with-bundles.ts";
-export { compareBytes } from "./directory/build-snapshot.ts";
+export { compareBytes, compareBytes } from "./directory/build-snapshot.ts";
 export type { DirectorySourceOptions } from "./directory/directory-source.ts";
 export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source.ts";
 export { IGNORE_FILE } from "./directory/exclusion.ts";
@@ -89,8 +88,6 @@ export { describeCiphertext, mayHaveEncodedCiphertext } from "./sops/hidden-ciph
 export type { SopsOptions } from "./sops/run-sops.ts";
 export { standInText, withStandIns } from "./sops/stand-ins.ts";
 export type { Source, SourceListener } from "./source.ts";
-export type { RenderedFolder, RenderOptions } from "./template-folder.ts";
-export { TemplateFolder } from "./template-folder.ts";
 export type { ValuesReference, VariablesReference } from "./values-from/reference.ts";
 export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.ts";
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";

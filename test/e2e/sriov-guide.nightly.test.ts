@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
-import { operands } from "../../src/controllers/sriov/config/samples.case.ts";
-import { TemplateFolder } from "../../src/source/index.ts";
+import { operands } from "../../src/sriov/controllers/config/samples.case.ts";
+import { TemplateFolder } from "../../src/sriov/templates/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin, type Live } from "../integration/addon-fixture/index.ts";
 import {

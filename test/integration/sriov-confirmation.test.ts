@@ -1,5 +1,6 @@
 // These tests use the real API server, because Keelson reads managedFields to decide whether a user must confirm a change.
 import { beforeAll, expect, it, onTestFinished } from "vitest";
+import type { ApiResource } from "../../src/kube/index.ts";
 import {
   CONFIG_MAPS,
   MACHINE_CONFIG_POOLS,
@@ -10,13 +11,12 @@ import {
   POOLS,
   SRIOV_NETWORKS,
   UPSTREAM_MANAGER,
-} from "../../src/controllers/sriov/api/index.ts";
-import { DEFINITIONS } from "../../src/controllers/sriov/networks/definition.ts";
-import { previewNetworks } from "../../src/controllers/sriov/networks/index.ts";
-import { confirmNodes, PLUGIN_MAP, planReport, surveyPolicies } from "../../src/controllers/sriov/policies/index.ts";
-import { PLUGIN_LABEL } from "../../src/controllers/sriov/policies/marks.ts";
-import { previewOffload } from "../../src/controllers/sriov/pools/index.ts";
-import type { ApiResource } from "../../src/kube/index.ts";
+} from "../../src/sriov/controllers/api/index.ts";
+import { DEFINITIONS } from "../../src/sriov/controllers/networks/definition.ts";
+import { previewNetworks } from "../../src/sriov/controllers/networks/index.ts";
+import { confirmNodes, PLUGIN_MAP, planReport, surveyPolicies } from "../../src/sriov/controllers/policies/index.ts";
+import { PLUGIN_LABEL } from "../../src/sriov/controllers/policies/marks.ts";
+import { previewOffload } from "../../src/sriov/controllers/pools/index.ts";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { clientOf, type Live } from "./addon-fixture/admin.ts";
 import { installNodeCrds, policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";

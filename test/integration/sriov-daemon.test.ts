@@ -1,6 +1,7 @@
 // Tests the SR-IOV node controllers together with simulated config daemons, on the embedded API server.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
+import { silentLogger } from "../../src/log/index.ts";
 import {
   CURRENT_ANNOTATION,
   DAEMON_SETS,
@@ -11,9 +12,8 @@ import {
   POLICIES,
   REQUEST_ANNOTATION,
   RESTORED_ANNOTATION,
-} from "../../src/controllers/sriov/api/index.ts";
-import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
-import { silentLogger } from "../../src/log/index.ts";
+} from "../../src/sriov/controllers/api/index.ts";
+import { simulateNodes } from "../../src/sriov/controllers/simulation/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
 import { startControllers } from "./sriov-nodes/replica.ts";
 

@@ -3,6 +3,8 @@
 // KEELSON_SRIOV_SEQUENCES sets the number of edit sequences.
 import { expect, it, onTestFinished } from "vitest";
 import { systemClock } from "../../src/async/index.ts";
+import { silentLogger } from "../../src/log/index.ts";
+import { Informer } from "../../src/runtime/index.ts";
 import {
   CURRENT_ANNOTATION,
   listObjects,
@@ -10,14 +12,12 @@ import {
   NODES,
   POLICIES,
   SRIOV_NETWORKS,
-} from "../../src/controllers/sriov/api/index.ts";
-import { DEFINITIONS } from "../../src/controllers/sriov/networks/definition.ts";
-import { PLUGIN_LABEL } from "../../src/controllers/sriov/policies/marks.ts";
-import { offeredDevices } from "../../src/controllers/sriov/simulation/device-plugin.case.ts";
-import { simulateNodes } from "../../src/controllers/sriov/simulation/index.ts";
-import { SimulatedHost } from "../../src/controllers/sriov/simulation/node.ts";
-import { silentLogger } from "../../src/log/index.ts";
-import { Informer } from "../../src/runtime/index.ts";
+} from "../../src/sriov/controllers/api/index.ts";
+import { DEFINITIONS } from "../../src/sriov/controllers/networks/definition.ts";
+import { PLUGIN_LABEL } from "../../src/sriov/controllers/policies/marks.ts";
+import { offeredDevices } from "../../src/sriov/controllers/simulation/device-plugin.case.ts";
+import { simulateNodes } from "../../src/sriov/controllers/simulation/index.ts";
+import { SimulatedHost } from "../../src/sriov/controllers/simulation/node.ts";
 import { generator, TEST_SEED } from "../seed.ts";
 import type { Live } from "./addon-fixture/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";

@@ -21,7 +21,7 @@ const ca = (text: string): string => Buffer.from(text).toString("base64");
  * One test per bug report of the upstream operator. Numbers are issues and pull requests of
  * k8snetworkplumbingwg/sriov-network-operator. Three reports are tested elsewhere:
  * - #1030 (InfiniBand with vfio-pci, and DELETE) and #464 (disableDrain during a sync) concern the admission webhook. See
- *   policy.test.ts and reviewers.test.ts in src/controllers/sriov/webhook.
+ *   policy.test.ts and reviewers.test.ts in src/sriov/controllers/webhook.
  * - #849 (a slow Lease handover): see sriov-platforms.test.ts.
  */
 describeWithControlPlane(

@@ -1,4 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
+import { KeelsonError } from "../../src/errors/index.ts";
+import { fencedClient, type KubeClient } from "../../src/kube/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -10,10 +12,8 @@ import {
   POLICIES,
   REQUEST_ANNOTATION,
   SRIOV_NETWORKS,
-} from "../../src/controllers/sriov/api/index.ts";
-import { PLUGIN_MAP } from "../../src/controllers/sriov/policies/index.ts";
-import { KeelsonError } from "../../src/errors/index.ts";
-import { fencedClient, type KubeClient } from "../../src/kube/index.ts";
+} from "../../src/sriov/controllers/api/index.ts";
+import { PLUGIN_MAP } from "../../src/sriov/controllers/policies/index.ts";
 import { policy, SriovCluster, until } from "./sriov-nodes/cluster.ts";
 import { Replica, startControllers } from "./sriov-nodes/replica.ts";
 

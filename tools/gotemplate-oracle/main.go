@@ -1,5 +1,5 @@
 // Command gotemplate-oracle renders templates with Go's own text/template, for the differential test of
-// src/gotemplate.
+// src/sriov/gotemplate.
 //
 // It reads one JSON object per line from standard input,
 //

@@ -35,7 +35,7 @@ export const lintCommand: Command = {
 };
 
 async function lintTemplates(root: string): Promise<LintReport> {
-  const { TemplateFolder } = await import("../../source/index.ts");
+  const { TemplateFolder } = await import("../../sriov/templates/index.ts");
   const problems = new TemplateFolder(root).lint();
   return { objects: [], problems: problems.map(({ file, line = 0, message }) => ({ file, line, message })) };
 }

@@ -2,7 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import type { Problem } from "../../manifest/index.ts";
-import type { RenderOptions } from "../../source/index.ts";
+import type { RenderOptions } from "../../sriov/templates/index.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { escapeLines } from "../terminal/output-stream.ts";
@@ -63,7 +63,7 @@ export const renderCommand: Command = {
     const [path = ""] = operands;
     const code = await printPackage(path, { host, options, allOf });
     if (code !== undefined) return code;
-    const { TemplateFolder } = await import("../../source/index.ts");
+    const { TemplateFolder } = await import("../../sriov/templates/index.ts");
     const { readValues } = await import("../../manifest/index.ts");
     const valuesFile = options.get("values");
     const data = valuesFile === undefined ? {} : readValues(readInput(valuesFile), valuesFile);

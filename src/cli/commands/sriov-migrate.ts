@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import type { Migration } from "../../operations/index.ts";
+import type { Migration } from "../../sriov/commands/index.ts";
 import type { BackedInvocation } from "../command.ts";
 import { clusterFlags } from "../flags/sriov-cluster-flags.ts";
 import { formatYaml, printReport } from "../print/report.ts";

@@ -1,5 +1,5 @@
 import { KeelsonError } from "../../errors/index.ts";
-import type { SriovObjectChange } from "../../operations/index.ts";
+import type { SriovObjectChange } from "../../sriov/commands/index.ts";
 import { type BackedInvocation, type Command, type CommandOption, OUTPUT_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { isAgreed, isInteractive, YES_OPTION } from "../terminal/ask.ts";

@@ -1,5 +1,5 @@
-import type { SriovProblem, SriovStatusReport } from "../../controllers/sriov/policies/index.ts";
-import type { SriovObjectChange, SriovPlan } from "../../operations/index.ts";
+import type { SriovObjectChange, SriovPlan } from "../../sriov/commands/index.ts";
+import type { SriovProblem, SriovStatusReport } from "../../sriov/controllers/policies/index.ts";
 import { formatTitledTable } from "../terminal/table.ts";
 import { printFieldChange } from "./field-change.ts";
 import type { Paint } from "./report.ts";

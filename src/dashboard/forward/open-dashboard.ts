@@ -1,14 +1,15 @@
 import { SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { linkedController, runProcess, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
-import { SRIOV_LEASE } from "../../controllers/sriov/api/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { defineResource, type KubeClient, type KubeconfigFlags, ownToken } from "../../kube/index.ts";
 import { kubeLease } from "../../leader-election/index.ts";
 import { type KubeObject, PART_OF_LABEL } from "../../object/index.ts";
-import { readStatus, requestToken, sriovNamespace } from "../../operations/index.ts";
+import { readStatus, requestToken } from "../../operations/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { loadCluster, withClient } from "../../setup/index.ts";
+import { sriovNamespace } from "../../sriov/commands/index.ts";
+import { SRIOV_LEASE } from "../../sriov/controllers/api/index.ts";
 import { DashboardKeys } from "../api/keys.ts";
 import type { DashboardAddress } from "./dashboard-front.ts";
 import { refusesToken, startProxy } from "./dashboard-front.ts";

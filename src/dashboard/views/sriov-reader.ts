@@ -1,11 +1,11 @@
 import type { Clock } from "../../async/index.ts";
+import type { KubeClient } from "../../kube/index.ts";
 import {
   type SriovStatusReport,
   statusReport,
   surveyPolicies,
   surveyWorkloads,
-} from "../../controllers/sriov/policies/index.ts";
-import type { KubeClient } from "../../kube/index.ts";
+} from "../../sriov/controllers/policies/index.ts";
 
 /** The cluster is queried at most once in this interval, however many pages are open. */
 const FRESH_MS = 10_000;

@@ -1,11 +1,11 @@
 import { cp, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { systemClock, waitFor } from "../../async/index.ts";
-import { CURRENT_ANNOTATION, DRAIN_COMPLETE, NODE_STATES } from "../../controllers/sriov/api/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { fieldOf, type KubeObject } from "../../object/index.ts";
 import { Informer } from "../../runtime/index.ts";
 import { bundledExamples } from "../../setup/index.ts";
+import { CURRENT_ANNOTATION, DRAIN_COMPLETE, NODE_STATES } from "../../sriov/controllers/api/index.ts";
 import { loadDirectory } from "../sandbox-load.ts";
 import type { DemoOptions } from "../sandbox-options.ts";
 import type { DemoCluster, DemoRef } from "./demo-cluster.ts";

@@ -10,8 +10,8 @@ import {
   POOLS,
   REQUEST_ANNOTATION,
   SRIOV_NETWORKS,
-} from "../../../src/controllers/sriov/api/index.ts";
-import { DEFINITIONS } from "../../../src/controllers/sriov/networks/definition.ts";
+} from "../../../src/sriov/controllers/api/index.ts";
+import { DEFINITIONS } from "../../../src/sriov/controllers/networks/definition.ts";
 import { clientOf } from "../../integration/addon-fixture/admin.ts";
 import { policy, SriovCluster } from "../../integration/sriov-nodes/cluster.ts";
 import { startControllers } from "../../integration/sriov-nodes/replica.ts";

@@ -1,8 +1,8 @@
 import { cpSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { systemClock } from "../../../src/async/index.ts";
-import { simulateNodes } from "../../../src/controllers/sriov/simulation/index.ts";
 import { silentLogger } from "../../../src/log/index.ts";
+import { simulateNodes } from "../../../src/sriov/controllers/simulation/index.ts";
 import { type ControlPlane, repositoryRoot } from "../../control-plane/index.ts";
 import { clientOf } from "../../integration/addon-fixture/admin.ts";
 import {

@@ -1,11 +1,11 @@
 import { onTestFinished } from "vitest";
 import { systemClock } from "../../../src/async/index.ts";
-import { CONFIGS, NODE_STATES, parseConfig, parseNodePool } from "../../../src/controllers/sriov/api/index.ts";
-import { createDrainController, projectNode, projectNodeState } from "../../../src/controllers/sriov/drain/index.ts";
 import { createEventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, kubeLease, type LeaderElector, LeaseHolder } from "../../../src/leader-election/index.ts";
 import { createLogger, type Logger } from "../../../src/log/index.ts";
 import { Informer, Manager } from "../../../src/runtime/index.ts";
+import { CONFIGS, NODE_STATES, parseConfig, parseNodePool } from "../../../src/sriov/controllers/api/index.ts";
+import { createDrainController, projectNode, projectNodeState } from "../../../src/sriov/controllers/drain/index.ts";
 import type { ControlPlane } from "../../control-plane/index.ts";
 import { clientOf } from "../addon-fixture/admin.ts";
 import { RESOURCE_PREFIX } from "./drained-node.ts";

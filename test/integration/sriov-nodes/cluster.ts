@@ -1,4 +1,6 @@
 import { vi } from "vitest";
+import type { ApiResource, KubeClient, Target } from "../../../src/kube/index.ts";
+import { apiVersionOf } from "../../../src/object/index.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -8,14 +10,12 @@ import {
   NODE_STATES,
   NODES,
   PODS,
-} from "../../../src/controllers/sriov/api/index.ts";
-import { OperatorFixture } from "../../../src/controllers/sriov/api/operator-fixture.case.ts";
-import { NAMESPACES } from "../../../src/controllers/sriov/networks/controller.ts";
-import { DEFINITIONS } from "../../../src/controllers/sriov/networks/definition.ts";
-import { PLUGIN_MAP } from "../../../src/controllers/sriov/policies/index.ts";
-import { NICS } from "../../../src/controllers/sriov/simulation/node.ts";
-import type { ApiResource, KubeClient, Target } from "../../../src/kube/index.ts";
-import { apiVersionOf } from "../../../src/object/index.ts";
+} from "../../../src/sriov/controllers/api/index.ts";
+import { OperatorFixture } from "../../../src/sriov/controllers/api/operator-fixture.case.ts";
+import { NAMESPACES } from "../../../src/sriov/controllers/networks/controller.ts";
+import { DEFINITIONS } from "../../../src/sriov/controllers/networks/definition.ts";
+import { PLUGIN_MAP } from "../../../src/sriov/controllers/policies/index.ts";
+import { NICS } from "../../../src/sriov/controllers/simulation/node.ts";
 import type { ControlPlane } from "../../control-plane/index.ts";
 import type { Live } from "../addon-fixture/index.ts";
 import { definitionOf, installDefinitions, MACHINE_CONFIG, NETWORK_ATTACHMENT } from "../sriov-fixture/index.ts";

@@ -1,6 +1,6 @@
 // A model that predicts the behavior of the SR-IOV controllers after a sequence of edits. It shares no logic with the
 // controllers.
-import { NODE_STATES, NODES, POLICIES, POOLS, SRIOV_NETWORKS } from "../../../src/controllers/sriov/api/index.ts";
+import { NODE_STATES, NODES, POLICIES, POOLS, SRIOV_NETWORKS } from "../../../src/sriov/controllers/api/index.ts";
 import { policy, type SriovCluster } from "./cluster.ts";
 
 export const WORKERS: readonly string[] = ["n1", "n2", "n3"];

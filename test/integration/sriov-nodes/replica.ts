@@ -1,6 +1,13 @@
 import { setMaxListeners } from "node:events";
 import { onTestFinished } from "vitest";
 import { type Clock, systemClock } from "../../../src/async/index.ts";
+import { KeelsonError } from "../../../src/errors/index.ts";
+import { fencedClient, type KubeClient, type RecordedEvent } from "../../../src/kube/index.ts";
+import type { LeaderElector } from "../../../src/leader-election/index.ts";
+import { silentLogger } from "../../../src/log/index.ts";
+import { isJsonObject } from "../../../src/object/index.ts";
+import { Informer, Manager } from "../../../src/runtime/index.ts";
+import { FOLLOWING, ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
 import {
   CONFIG_MAPS,
   CONFIGS,
@@ -12,9 +19,9 @@ import {
   parseNodePool,
   parsePolicy,
   SUPPORTED_NICS,
-} from "../../../src/controllers/sriov/api/index.ts";
-import { createDrainController, projectNode, projectNodeState } from "../../../src/controllers/sriov/drain/index.ts";
-import { createNetworkController } from "../../../src/controllers/sriov/networks/index.ts";
+} from "../../../src/sriov/controllers/api/index.ts";
+import { createDrainController, projectNode, projectNodeState } from "../../../src/sriov/controllers/drain/index.ts";
+import { createNetworkController } from "../../../src/sriov/controllers/networks/index.ts";
 import {
   createPolicyController,
   PLUGIN_MAP,
@@ -22,15 +29,8 @@ import {
   projectPluginMap,
   projectPolicyNode,
   projectPolicyNodeState,
-} from "../../../src/controllers/sriov/policies/index.ts";
-import { createOffloadController } from "../../../src/controllers/sriov/pools/index.ts";
-import { KeelsonError } from "../../../src/errors/index.ts";
-import { fencedClient, type KubeClient, type RecordedEvent } from "../../../src/kube/index.ts";
-import type { LeaderElector } from "../../../src/leader-election/index.ts";
-import { silentLogger } from "../../../src/log/index.ts";
-import { isJsonObject } from "../../../src/object/index.ts";
-import { Informer, Manager } from "../../../src/runtime/index.ts";
-import { FOLLOWING, ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
+} from "../../../src/sriov/controllers/policies/index.ts";
+import { createOffloadController } from "../../../src/sriov/controllers/pools/index.ts";
 
 export const RESOURCE_PREFIX = "example.test";
 

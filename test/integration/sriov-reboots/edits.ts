@@ -1,5 +1,5 @@
 // Random user edits and faults for the simulated cluster.
-import { CONFIGS, NODE_STATES, NODES, POLICIES, POOLS } from "../../../src/controllers/sriov/api/index.ts";
+import { CONFIGS, NODE_STATES, NODES, POLICIES, POOLS } from "../../../src/sriov/controllers/api/index.ts";
 import type { Worker } from "./worker.ts";
 import type { World } from "./world.ts";
 

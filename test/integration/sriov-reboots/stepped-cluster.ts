@@ -19,13 +19,13 @@ import { BuiltinTypes } from "../../../src/apiserver/schema/index.ts";
 import { keyOf, Store, type StoreEvent, type StoreSnapshot } from "../../../src/apiserver/storage/store.ts";
 import { ServiceAllocator } from "../../../src/apiserver/strategy/index.ts";
 import { abortError, ManualClock } from "../../../src/async/index.ts";
-import { SRIOV_GROUP } from "../../../src/controllers/sriov/api/index.ts";
 import { statusOf } from "../../../src/kube/api-status.ts";
 import { classify } from "../../../src/kube/classify.ts";
 import type { ApiResource, KubeClient, RequestOptions, Target } from "../../../src/kube/index.ts";
 import type { WatchOptions } from "../../../src/kube/kube-client.ts";
 import { collectionPath, objectPath } from "../../../src/kube/resource.ts";
 import { apiVersionOf, equalJson } from "../../../src/object/index.ts";
+import { SRIOV_GROUP } from "../../../src/sriov/controllers/api/index.ts";
 
 /** JSON that the simulation reads without a schema. */
 // biome-ignore lint/suspicious/noExplicitAny: the model reads any field of any kind

@@ -8,14 +8,14 @@ import {
   NODES,
   PODS,
   REQUEST_ANNOTATION,
-} from "../../../src/controllers/sriov/api/index.ts";
+} from "../../../src/sriov/controllers/api/index.ts";
 import {
   type DaemonPorts,
   type DaemonTraits,
   type Disruption,
   SimulatedDaemon,
-} from "../../../src/controllers/sriov/simulation/config-daemon.ts";
-import { MELLANOX_NICS, NICS, SimulatedHost } from "../../../src/controllers/sriov/simulation/node.ts";
+} from "../../../src/sriov/controllers/simulation/config-daemon.ts";
+import { MELLANOX_NICS, NICS, SimulatedHost } from "../../../src/sriov/controllers/simulation/node.ts";
 import { RESOURCE_PREFIX } from "../sriov-nodes/replica.ts";
 import type { Loose, Step, SteppedCluster } from "./stepped-cluster.ts";
 

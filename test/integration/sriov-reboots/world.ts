@@ -2,6 +2,9 @@
 // order of all requests, watch events and config daemon steps.
 import { setImmediate } from "node:timers/promises";
 import { ApiError } from "../../../src/apiserver/rest/index.ts";
+import { KeelsonError } from "../../../src/errors/index.ts";
+import { fencedClient } from "../../../src/kube/index.ts";
+import { ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
 import {
   CONFIGS,
   CURRENT_ANNOTATION,
@@ -11,10 +14,7 @@ import {
   POLICIES,
   POOLS,
   REQUEST_ANNOTATION,
-} from "../../../src/controllers/sriov/api/index.ts";
-import { KeelsonError } from "../../../src/errors/index.ts";
-import { fencedClient } from "../../../src/kube/index.ts";
-import { ManualElector } from "../../../src/runtime/runtime-fixture.case.ts";
+} from "../../../src/sriov/controllers/api/index.ts";
 import { generator } from "../../seed.ts";
 import { startControllers } from "../sriov-nodes/replica.ts";
 import { type Loose, NAMESPACE, type Step, SteppedCluster } from "./stepped-cluster.ts";

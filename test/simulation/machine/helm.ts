@@ -1,6 +1,6 @@
 import { dirname, join } from "node:path";
 import { load } from "js-yaml";
-import { parseTemplate, type Template, type TemplateData } from "../../../src/gotemplate/index.ts";
+import { parseTemplate, type Template, type TemplateData } from "../../../src/sriov/gotemplate/index.ts";
 import type { VirtualFiles } from "./files.ts";
 import type { VirtualNetwork } from "./network.ts";
 

@@ -1,0 +1,247 @@
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { systemClock } from "../../../async/index.ts";
+import { defineResource } from "../../../kube/index.ts";
+import { silentLogger } from "../../../log/index.ts";
+import { groupVersionKindOf, type JsonObject, type KubeObject, refOf } from "../../../object/index.ts";
+import { Manager } from "../../../runtime/index.ts";
+import { eventually, ManualElector } from "../../../runtime/runtime-fixture.case.ts";
+import { TemplateFolder } from "../../templates/index.ts";
+import { CONFIGS, DAEMON_SETS, type Environment, MACHINE_CONFIGS, parseConfig } from "../api/index.ts";
+import { NAMESPACE, OperatorFixture } from "../api/operator-fixture.case.ts";
+import { CONFIG_DAEMON, MACHINE_CONFIG_NAME, UPSTREAM_MANAGER, WEBHOOK_CONFIGURATIONS } from "./identity.ts";
+import { type InspectOptions, isForeign } from "./inspect.ts";
+import { SriovOperatorConfigController } from "./reconciler.ts";
+import { ENVIRONMENT, operands, type Setting, TEMPLATES } from "./samples.case.ts";
+import { confirmOperands, type OperandPlan, readStoredPlan } from "./stored-plan.ts";
+import { caBundleOf, webhooksOf } from "./webhooks.ts";
+
+const INFRASTRUCTURES = defineResource("config.openshift.io/v1", "Infrastructure", "infrastructures", {
+  namespaced: false,
+});
+const CERTIFICATES = "ADMISSION_CONTROLLERS_CERTIFICATES";
+const OPENSHIFT = { CLUSTER_TYPE: "openshift" };
+const SYSTEMD = { configurationMode: "systemd" };
+const DAEMON = `DaemonSet ${NAMESPACE}/${CONFIG_DAEMON}`;
+const MACHINE = `MachineConfig ${MACHINE_CONFIG_NAME}`;
+
+/**
+ * Starts a test cluster with a SriovOperatorConfig. Its controller can be restarted with other environment variables or
+ * templates.
+ */
+async function cluster(spec: JsonObject = {}) {
+  const fixture = await OperatorFixture.start([INFRASTRUCTURES, MACHINE_CONFIGS]);
+  const { client } = fixture.frame;
+  await fixture.create(INFRASTRUCTURES, "cluster");
+  const { metadata } = await fixture.create(CONFIGS, "default", {
+    spec: { enableInjector: true, enableOperatorWebhook: true, ...spec },
+  });
+  let stop = async (): Promise<void> => {};
+  onTestFinished(() => stop());
+  const options = async (): Promise<InspectOptions> => {
+    const config = parseConfig(await client.get(CONFIGS, { namespace: NAMESPACE, name: "default" }));
+    return { client, config, signal: new AbortController().signal };
+  };
+  const plan = async (): Promise<OperandPlan> => (await readStoredPlan(await options())) ?? { changes: [], errors: [] };
+  return {
+    fixture,
+    plan,
+    stop: () => stop(),
+    daemonSet: (name = CONFIG_DAEMON) => client.get(DAEMON_SETS, { namespace: NAMESPACE, name }),
+    confirm: async () => confirmOperands((await plan()).changes, await options()),
+    holds: (...objects: string[]) =>
+      eventually(async () => expect((await plan()).changes.map(({ object }) => object)).toEqual(objects)),
+    async writeAsUpstream(setting: Setting): Promise<void> {
+      const environment = { ...setting.environment, NAMESPACE };
+      for (const object of operands({ spec, ...setting, environment, metadata: { ...metadata } }).values()) {
+        const resource = (await client.discovery.find(groupVersionKindOf(object))) ?? expect.fail(object.kind);
+        const body = JSON.stringify(asUpstream(object), (key, value) =>
+          key.startsWith("keelson.dev/") ? undefined : value,
+        );
+        await client.create(resource, refOf(object), body, { fieldManager: UPSTREAM_MANAGER });
+      }
+    },
+    /**
+     * Restarts the controller and waits until it has applied the operands. To detect that, it deletes a webhook
+     * configuration, which is applied last, and waits for the new controller to recreate it.
+     */
+    async restart(variables: Environment = {}, templates = TEMPLATES): Promise<void> {
+      await stop();
+      const { resource, name } = WEBHOOK_CONFIGURATIONS[2] ?? expect.fail();
+      await fixture.delete(resource, name).catch(() => {});
+      const ports = { client, clock: systemClock, log: silentLogger };
+      const environment = () => ({ ...ENVIRONMENT, NAMESPACE, ...variables });
+      const controller = new SriovOperatorConfigController({
+        ...ports,
+        recorder: fixture.recorder,
+        templates,
+        environment,
+      });
+      const end = new AbortController();
+      const running = new Manager({ ...ports, elector: new ManualElector() }, { name: "test" })
+        .add(controller)
+        .run(end.signal);
+      stop = () => {
+        end.abort();
+        return running;
+      };
+      await eventually(async () => expect(await fixture.find(resource, name)).toBeDefined());
+    },
+  };
+}
+
+/**
+ * The webhook configuration as the upstream operator leaves it when it stops: a single entry with the failure policy
+ * Ignore.
+ */
+function asUpstream(object: KubeObject): KubeObject {
+  const all = webhooksOf(object);
+  if (all.length === 0) return object;
+  return { ...object, webhooks: [{ ...all[0], failurePolicy: "Ignore", rules: all.flatMap(({ rules }) => rules) }] };
+}
+
+describe("a migration", { timeout: 60_000 }, () => {
+  it.each([{ SRIOV_CNI_BIN_PATH: "/srv/cni" }, { OVS_CNI_IMAGE: "ovs" }])(
+    "holds the DaemonSet if %j is forgotten, and adopts the rest",
+    async (environment) => {
+      const sriov = await cluster();
+      await sriov.writeAsUpstream({ environment });
+      const before = await sriov.daemonSet();
+
+      await sriov.restart();
+
+      await sriov.holds(DAEMON);
+      await eventually(async () => expect(isForeign(await sriov.daemonSet("sriov-device-plugin"))).toBe(false));
+      expect(await sriov.daemonSet()).toEqual(before);
+      await sriov.confirm();
+      await sriov.holds();
+      await eventually(async () => expect((await sriov.daemonSet()).metadata.generation).toBe(2));
+    },
+  );
+
+  it("adopts a DaemonSet that kubectl has restarted, without restarting it again", async () => {
+    const sriov = await cluster();
+    await sriov.writeAsUpstream({});
+    const metadata = { annotations: { "kubectl.kubernetes.io/restartedAt": "2030-01-01T00:00:00Z" } };
+    await sriov.fixture.edit(DAEMON_SETS, CONFIG_DAEMON, { spec: { template: { metadata } } });
+    const before = await sriov.daemonSet();
+
+    await sriov.restart();
+
+    await eventually(async () => expect(isForeign(await sriov.daemonSet())).toBe(false));
+    expect((await sriov.daemonSet()).spec).toEqual(before.spec);
+  });
+
+  it("keeps a caBundle that no variable provides", async () => {
+    const sriov = await cluster();
+    await sriov.writeAsUpstream({ environment: { [`${CERTIFICATES}_OPERATOR_CA_CRT`]: "YQ==" } });
+    const { resource, name } = WEBHOOK_CONFIGURATIONS[1] ?? expect.fail();
+
+    await sriov.restart();
+
+    await eventually(async () => {
+      const webhooks = webhooksOf((await sriov.fixture.find(resource, name)) ?? {});
+      expect(webhooks.map((each) => [each.failurePolicy, caBundleOf(each)])).toEqual([
+        ["Fail", "YQ=="],
+        ["Ignore", "YQ=="],
+      ]);
+    });
+  });
+
+  it("holds a MachineConfig that upstream failed to create, also after a restart", async () => {
+    const sriov = await cluster(SYSTEMD);
+    await sriov.writeAsUpstream({ environment: OPENSHIFT });
+
+    await sriov.restart(OPENSHIFT);
+    await sriov.restart(OPENSHIFT);
+
+    await sriov.holds(DAEMON, MACHINE);
+    expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeUndefined();
+    await sriov.confirm();
+    await eventually(async () => expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toBeDefined());
+    await sriov.holds();
+  });
+
+  it.each([SYSTEMD, {}])("neither changes nor deletes upstream's MachineConfig with %j", async (spec) => {
+    const sriov = await cluster(spec);
+    const before = await sriov.fixture.create(MACHINE_CONFIGS, MACHINE_CONFIG_NAME, { spec: { config: {} } });
+
+    await sriov.restart(OPENSHIFT);
+
+    await sriov.holds(MACHINE);
+    expect(await sriov.fixture.find(MACHINE_CONFIGS, MACHINE_CONFIG_NAME)).toEqual(before);
+  });
+});
+
+describe("a restart", { timeout: 60_000 }, () => {
+  it("applies a config edit that was made meanwhile, without confirmation", async () => {
+    const sriov = await cluster();
+    await sriov.restart();
+    await eventually(() => sriov.daemonSet());
+    await sriov.stop();
+
+    await sriov.fixture.edit(CONFIGS, "default", {
+      spec: { configDaemonEnvVars: { MINE: 'a "b"', DEV_MODE: "TRUE" } },
+    });
+    await sriov.restart();
+
+    const env = [
+      { name: "NODE_NAME" },
+      { name: "NAMESPACE" },
+      { name: "CLUSTER_TYPE" },
+      { name: "DEV_MODE", value: "TRUE" },
+      { name: "MINE", value: 'a "b"' },
+    ];
+    await eventually(async () =>
+      expect((await sriov.daemonSet()).spec).toMatchObject({ template: { spec: { containers: [{ env }] } } }),
+    );
+  });
+
+  it("does not apply one image because another was confirmed", async () => {
+    const sriov = await cluster();
+    await sriov.restart();
+    await eventually(() => sriov.daemonSet());
+    await sriov.restart({ SRIOV_CNI_IMAGE: "second" });
+    await sriov.holds(DAEMON);
+    await sriov.stop();
+    await sriov.confirm();
+
+    await sriov.restart({ SRIOV_CNI_IMAGE: "third" });
+
+    await eventually(async () => expect((await sriov.plan()).changes).toMatchObject([{ diff: [{ after: "third" }] }]));
+    expect((await sriov.daemonSet()).metadata.generation).toBe(1);
+  });
+
+  it("removes nothing because of an empty template, an empty folder or a mistyped feature gate", async () => {
+    const sriov = await cluster({ featureGates: { metricsExporter: true } });
+    const all = () =>
+      Promise.all(
+        [CONFIG_DAEMON, "sriov-device-plugin", "sriov-network-metrics-exporter"].map((name) => sriov.daemonSet(name)),
+      );
+    await sriov.restart();
+    const before = await eventually(all);
+    const root = mkdtempSync(join(tmpdir(), "keelson-templates-"));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    cpSync(TEMPLATES.root, root, { recursive: true, filter: (path) => !path.endsWith("/daemon") });
+    mkdirSync(join(root, "daemon"));
+    writeFileSync(join(root, "plugins/sriov-device-plugin.yaml"), "");
+
+    await sriov.fixture.edit(CONFIGS, "default", {
+      spec: { featureGates: { metricsExporter: null, metricExporter: true } },
+    });
+    await sriov.restart({}, new TemplateFolder(root));
+
+    await eventually(async () =>
+      expect((await sriov.plan()).errors.join()).toMatch(
+        /daemon renders no.*plugin.yaml is empty.*did you mean metricsExporter/,
+      ),
+    );
+    await sriov.stop();
+    expect(await all()).toEqual(before);
+    expect(sriov.fixture.events.map(({ reason }) => reason)).toEqual(
+      expect.arrayContaining(["ComponentFailed", "UnsupportedConfiguration"]),
+    );
+  });
+});
