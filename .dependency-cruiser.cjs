@@ -4,7 +4,7 @@
 const layer0 = ["errors", "async", "loopback", "appearance"];
 const layer1 = [...layer0, "object", "log", "metrics"];
 const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness", "webhooks"];
-const layer3 = [...layer2, "engine", "history", "leader-election", "runtime"];
+const layer3 = [...layer2, "engine", "journal", "history", "leader-election", "runtime"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
   (part) => `sriov/controllers/${part}`,
 );
@@ -29,7 +29,8 @@ const LAYERS = {
   readiness: layer1,
   webhooks: [...layer1, "kube", "readiness"],
   engine: layer2,
-  history: layer2,
+  journal: layer2,
+  history: [...layer2, "journal"],
   "leader-election": layer2,
   // The controller runtime.
   runtime: [...layer2, "leader-election"],

@@ -1,6 +1,6 @@
 import type { AddonObserver, AddonView } from "../addons/index.ts";
 import type { Watchdog } from "../async/index.ts";
-import type { Journal } from "../history/index.ts";
+import type { Journal } from "../journal/index.ts";
 import type { EventRecorder, KubeClient } from "../kube/index.ts";
 import type { ControllerMetrics, Metrics } from "../metrics/index.ts";
 import type { HealthComponent } from "../runtime/index.ts";

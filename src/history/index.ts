@@ -1,31 +1,14 @@
 /**
- * # history: revisions and the audit journal
+ * # history: revisions, and the Secrets that store them
  *
  * - Revisions (`revision.ts`): the form in which a version of the whole set is shown. `revision-diff.ts` compares two.
  * - Secrets (`secret-store.ts`): compressed, immutable packs, in which the set's state and its manifests are stored.
- * - Journal (`journal.ts`): one JSON line for each successful or rejected write, on the writer's local disk. Each line
- *   contains the hash of the previous line. `journal-reader.ts` searches, follows and verifies the journal.
  *
- * Invariants:
- * - A journal failure never blocks anything. Lost lines are recorded as a gap.
- * - This module returns Secret values only in manifests that are to be applied. They are masked in all output for users.
+ * It returns Secret values only in manifests that are to be applied. They are masked in all output for users.
  *
- * This module does not decide when a revision is stored or how it is used. It does not depend on the engine: callers
- * build the journal entries.
+ * This module does not decide when a revision is stored or how it is used.
  */
 export { type Failure, FailureStore, type PodFailure } from "./failure-store.ts";
-export { Journal, type JournalOptions, type JournalState } from "./journal.ts";
-export type { JournalEntry, JournalField, JournalLine, JournalTail } from "./journal-line.ts";
-export {
-  followJournal,
-  type JournalCheck,
-  type JournalError,
-  type JournalPlace,
-  type JournalQuery,
-  searchJournal,
-  verifyJournal,
-} from "./journal-reader.ts";
-export { matchesPattern, type ObjectPattern, parseObjectPattern } from "./object-pattern.ts";
 export { OverrideStore, type StoredOverrides } from "./override-store.ts";
 export { packLines } from "./pack.ts";
 export type {

@@ -1,5 +1,5 @@
 import { KeelsonError } from "../errors/index.ts";
-import { matchesPattern, type ObjectPattern } from "../history/index.ts";
+import { matchesPattern, type ObjectPattern } from "../journal/index.ts";
 import type { ApiResource, KubeClient } from "../kube/index.ts";
 import { groupKindKey, type ObjectRef, refKey } from "../object/index.ts";
 

@@ -1,6 +1,6 @@
 import { systemClock } from "../async/index.ts";
 import type { Settings } from "../config/index.ts";
-import { Journal } from "../history/index.ts";
+import { Journal } from "../journal/index.ts";
 import { ChangeLog, type Logger } from "../log/index.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { Clock } from "../../async/index.ts";
 import type { Engine } from "../../engine/index.ts";
-import type { JournalEntry } from "../../history/index.ts";
+import type { JournalEntry } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import type { SetView } from "../cycle/view.ts";

@@ -1,7 +1,8 @@
 import type { Clock } from "../../async/index.ts";
 import { maskedError } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import type { HookRef, HookRun, JournalEntry } from "../../history/index.ts";
+import type { HookRef, HookRun } from "../../history/index.ts";
+import type { JournalEntry } from "../../journal/index.ts";
 import { defineResource } from "../../kube/index.ts";
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
 import {

@@ -1,7 +1,7 @@
 import { type Clock, linkedController, throwIfAborted, type Watchdog, waitFor } from "../../async/index.ts";
 import { meteredListener } from "../../engine/index.ts";
 import { isAborted, isKeelsonError, type KeelsonError } from "../../errors/index.ts";
-import type { Journal } from "../../history/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import type { EventRecorder, KubeClient, KubeReader } from "../../kube/index.ts";
 import type { LeaderElector } from "../../leader-election/index.ts";
 import { ChangeLog, type Logger } from "../../log/index.ts";

@@ -1,7 +1,7 @@
 // The options that a command passes to the reconcile loop, and that the loop passes to its components.
 import type { Clock, Watchdog } from "../../async/index.ts";
 import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/index.ts";
-import type { Journal } from "../../history/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
 import type { RenderSettings } from "../../render/index.ts";

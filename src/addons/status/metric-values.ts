@@ -1,5 +1,5 @@
 import type { DesiredSet, EngineMetrics } from "../../engine/index.ts";
-import type { JournalState } from "../../history/index.ts";
+import type { JournalState } from "../../journal/index.ts";
 import type { LeaderState } from "../../leader-election/index.ts";
 import type { ControllerMetrics, HistoryMetrics } from "../../metrics/index.ts";
 import { activeChart } from "./addon-versions.ts";

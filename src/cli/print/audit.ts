@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { JournalCheck, JournalLine } from "../../history/index.ts";
+import type { JournalCheck, JournalLine } from "../../journal/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { AuditReport } from "../../operations/index.ts";

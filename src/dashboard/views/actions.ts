@@ -9,7 +9,7 @@ import {
 } from "../../addons/index.ts";
 import { type Clock, Limiter } from "../../async/index.ts";
 import { assertNever, KeelsonError } from "../../errors/index.ts";
-import type { Journal } from "../../history/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { equalJson, parseRefKey } from "../../object/index.ts";

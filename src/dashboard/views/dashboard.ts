@@ -1,7 +1,7 @@
 import type { AddonObserver } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
-import type { Journal } from "../../history/index.ts";
 import type { Route } from "../../http/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { dashboardRoutes } from "../api/routes.ts";
 import { type ActionPorts, DashboardControls } from "./actions.ts";

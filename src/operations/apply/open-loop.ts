@@ -29,7 +29,7 @@ import { type Clock, systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import type { Journal } from "../../history/index.ts";
+import type { Journal } from "../../journal/index.ts";
 import { fencedClient, type KubeClient } from "../../kube/index.ts";
 import type { LeaderElector } from "../../leader-election/index.ts";
 import { ChangeLog, type Logger, silentLogger } from "../../log/index.ts";

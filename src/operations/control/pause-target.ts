@@ -1,6 +1,6 @@
 import type { PauseTarget } from "../../addons/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { parseObjectPattern } from "../../history/index.ts";
+import { parseObjectPattern } from "../../journal/index.ts";
 import type { ApiResource } from "../../kube/index.ts";
 import { describeRef, type ObjectRef, refKey } from "../../object/index.ts";
 import { declaredIn, type HistoryPorts, readSetIfReadable } from "../history/history-ports.ts";

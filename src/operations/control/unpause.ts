@@ -2,7 +2,7 @@ import { describeTarget, namesOf, type PauseTarget, pauseReport, removePauses, t
 import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
-import { matchesPattern, parseObjectPattern } from "../../history/index.ts";
+import { matchesPattern, parseObjectPattern } from "../../journal/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { awaitedBy } from "../history/addon-names.ts";

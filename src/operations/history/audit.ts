@@ -3,14 +3,14 @@ import { systemClock } from "../../async/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { parseDuration } from "../../config/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import type { JournalCheck, JournalLine, JournalPlace, JournalQuery } from "../../history/index.ts";
+import type { JournalCheck, JournalLine, JournalPlace, JournalQuery } from "../../journal/index.ts";
 import {
   followJournal,
   matchesPattern,
   parseObjectPattern,
   searchJournal,
   verifyJournal,
-} from "../../history/index.ts";
+} from "../../journal/index.ts";
 import { compareText, refKey } from "../../object/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import { findStatus } from "../status/stored-status.ts";

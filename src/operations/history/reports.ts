@@ -1,5 +1,6 @@
 import type { PinReport, Place, StatusReport } from "../../addons/index.ts";
-import type { JournalLine, RevisionMode, RevisionSummary } from "../../history/index.ts";
+import type { RevisionMode, RevisionSummary } from "../../history/index.ts";
+import type { JournalLine } from "../../journal/index.ts";
 import type { KubeObject, ObjectRef } from "../../object/index.ts";
 import type { FieldChange } from "../reports.ts";
 

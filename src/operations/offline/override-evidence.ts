@@ -11,7 +11,8 @@ import {
 import { systemClock } from "../../async/index.ts";
 import { identityFor } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { parseObjectPattern, type RevisionObject } from "../../history/index.ts";
+import type { RevisionObject } from "../../history/index.ts";
+import { parseObjectPattern } from "../../journal/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import {
   APPLIED_ANNOTATION,

@@ -2,7 +2,7 @@ import { failureText, type Place } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { describeReason, maskOf, refOfStep, type SetIdentity, type Step } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../../history/index.ts";
+import { matchesPattern, type ObjectPattern, parseObjectPattern } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { describeRef, fieldPathsOf, type KubeObject, type ObjectRef, parseRefKey, refKey } from "../../object/index.ts";
 import { readinessOf } from "../../readiness/index.ts";

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { StatusReport } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import type { JournalLine } from "../../history/index.ts";
+import type { JournalLine } from "../../journal/index.ts";
 import { isJsonObject } from "../../object/index.ts";
 import type { HistoryReport } from "../../operations/index.ts";
 import type { DemoOptions } from "../sandbox-options.ts";

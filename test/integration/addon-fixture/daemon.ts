@@ -16,7 +16,7 @@ import {
 } from "../../../src/addons/index.ts";
 import { type Clock, systemClock } from "../../../src/async/index.ts";
 import type { PrunePolicy } from "../../../src/engine/index.ts";
-import type { JournalEntry, JournalState } from "../../../src/history/index.ts";
+import type { JournalEntry, JournalState } from "../../../src/journal/index.ts";
 import { createEventRecorder, type EventRecorder, type KubeClient } from "../../../src/kube/index.ts";
 import { alwaysLeader, type LeaderElector } from "../../../src/leader-election/index.ts";
 import { createLogger } from "../../../src/log/index.ts";
