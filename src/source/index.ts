@@ -20,7 +20,7 @@ export type { DirectoryFile } from "./bundles/bundle.ts";
 export { packBundle, partName } from "./bundles/bundle.ts";
 export { readDirectory } from "./bundles/read-directory.ts";
 export { withBundles } from "./bundles/with-bundles.ts";
-export { compareBytes, compareBytes } from "./directory/build-snapshot.ts";
+export { compareBytes } from "./directory/build-snapshot.ts";
 export type { DirectorySourceOptions } from "./directory/directory-source.ts";
 export { DirectorySource, loadDirectoryOnce } from "./directory/directory-source.ts";
 export { IGNORE_FILE } from "./directory/exclusion.ts";

@@ -2,11 +2,11 @@ import { afterAll, beforeAll, describe } from "vitest";
 import { describeWithControlPlane } from "../control-plane/index.ts";
 import { Admin } from "../integration/addon-fixture/index.ts";
 import { installNodeCrds } from "../integration/sriov-nodes/cluster.ts";
-import { addon } from "./addons.ts";
+import { addon } from "./controllers/addon.ts";
 import { controllerCases } from "./controllers/cases.ts";
+import { sriovConfig } from "./controllers/sriov-config.ts";
+import { sriovNodeControllers } from "./controllers/sriov-nodes.ts";
 import { tiny } from "./controllers/tiny.ts";
-import { sriovConfig } from "./sriov/controllers-config.ts";
-import { sriovNodeControllers } from "./sriov/controllers-nodes.ts";
 
 describeWithControlPlane(
   "every controller",

@@ -10,6 +10,7 @@ import { currentPasswords, withPasswords } from "../cycle/current-passwords.ts";
 import type { SetView } from "../cycle/view.ts";
 import { type Addon, activeOf, Draft, type Situation, type State } from "../decide/index.ts";
 import { storesVolumes } from "../store/rendered.ts";
+import { locate } from "../take-over/managers.ts";
 import type { PackageFiles } from "./package-files.ts";
 import { isSecretKey, ownsData } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
@@ -17,7 +18,6 @@ import type { ProgramRenders } from "./program-renders.ts";
 import { editAddon, logEvent, type StepContext, withEditedRender } from "./step.ts";
 import type { StepFailure } from "./steps.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
-import { locate } from "../take-over/managers.ts";
 
 const RETRY_MS = 2_000;
 

@@ -23,7 +23,7 @@ export const namesCommand: Command = {
   takesDirectory: false,
   async run(invocation) {
     const { host, operands, options } = invocation;
-    const { matchesPattern } = await import("../../history/index.ts");
+    const { matchesPattern } = await import("../../journal/index.ts");
     const { addonOfFile } = await import("../../manifest/index.ts");
     const { escapeControls } = await import("../../log/index.ts");
     const beginning = operands[0] ?? "";

@@ -2,6 +2,7 @@ import { readFileSync, statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import type { Problem } from "../../manifest/index.ts";
+import type { TemplateData } from "../../sriov/gotemplate/index.ts";
 import type { RenderOptions } from "../../sriov/templates/index.ts";
 import type { Command, Invocation } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -66,7 +67,7 @@ export const renderCommand: Command = {
     const { TemplateFolder } = await import("../../sriov/templates/index.ts");
     const { readValues } = await import("../../manifest/index.ts");
     const valuesFile = options.get("values");
-    const data = valuesFile === undefined ? {} : readValues(readInput(valuesFile), valuesFile);
+    const data = (valuesFile === undefined ? {} : readValues(readInput(valuesFile), valuesFile)) as TemplateData;
     const isFolder = isDirectory(path);
     const folder = new TemplateFolder(isFolder ? path : dirname(path), renderOptions(options));
     if (options.get("text") === "true") {
