@@ -98,6 +98,14 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     name(),
     ...(command.startsWith("rollback") ? [revisions.get(target)!] : []),
   ];
+  const giveOrders = async (phase: Phase): Promise<void> => {
+    if (phase.command !== undefined) await addon.order(...argsOf(phase.command, phase));
+    if (phase.unseen !== undefined) await addon.orderUnseen(phase.unseen.map((each) => argsOf(each, phase)));
+    for (const command of phase.unseen ?? [phase.command]) {
+      if (command === "resume") pinned = undefined;
+      if (command?.startsWith("rollback")) pinned = fullName();
+    }
+  };
   const requireRunning = async ({ runs, isBlocked }: Phase): Promise<void> => {
     const [workload, config, extra] = await Promise.all([
       addon.get("Deployment"),
@@ -116,12 +124,7 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
   for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
     if (n === 5 && at === 1) addon.kind = later.shift()!;
     version = phase.publishes ?? version;
-    if (phase.command !== undefined) await addon.order(...argsOf(phase.command, phase));
-    if (phase.unseen !== undefined) await addon.orderUnseen(phase.unseen.map((each) => argsOf(each, phase)));
-    for (const command of phase.unseen ?? [phase.command]) {
-      if (command === "resume") pinned = undefined;
-      if (command?.startsWith("rollback")) pinned = fullName();
-    }
+    await giveOrders(phase);
     await simulation.machine.sleep(phase.waitsMs ?? 0);
     await publish();
     await requireRunning(phase);
