@@ -60,10 +60,10 @@ export type { DescriptorEditor, FoundPackage, ValidPackage } from "./packages/fi
 export {
   describedFolders,
   findPackages,
-  isInFolder,
   packageProblem,
   unreadWarnings,
 } from "./packages/find-packages.ts";
+export { isInFolder } from "./packages/folders.ts";
 export { hasStrayFiles, mergedInputOf } from "./packages/input-digest.ts";
 export { type InputParts, inputPartsOf, type ValueChange, valueChanges } from "./packages/input-parts.ts";
 export { kustomizationFiles, pathsAt, readKustomization } from "./packages/kustomization-files.ts";

@@ -4,25 +4,18 @@ import type { ManifestSnapshot, Origin, Problem, SourceFile } from "../../manife
 import { buildProblem, contentDigest } from "../../manifest/index.ts";
 import type { Digest } from "../../object/index.ts";
 import { digestOf } from "../../object/index.ts";
-import { DESCRIPTOR_FILE, isDescriptorPath, REPEATED_LINK } from "../directory/file-rules.ts";
+import { DESCRIPTOR_FILE, isDescriptorPath } from "../directory/file-rules.ts";
 import { FileError } from "../directory/file-system.ts";
 import { isTree, type LoadedTree, type PackageFiles } from "../directory/package-tree.ts";
 import type { ValuesLayer } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
 import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
-import { foldersAbove, pathsBelow } from "./folders.ts";
+import { foldersAbove, isInFolder } from "./folders.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { readKustomization } from "./kustomization-files.ts";
+import { namedFiles } from "./named-manifests.ts";
 import { objectsNamedIn } from "./named-objects.ts";
-import {
-  describeKustomization,
-  isSharedPath,
-  kustomizationIn,
-  manifestsBelow,
-  pathInPackage,
-  sharedValuesFiles,
-  unusablePaths,
-} from "./named-paths.ts";
+import { isSharedPath, kustomizationIn, sharedValuesFiles, unusablePaths } from "./named-paths.ts";
 import { releaseConflict } from "./release-conflict.ts";
 import { describeUnreadManifest, unreadManifests } from "./unread-manifests.ts";
 
@@ -121,11 +114,6 @@ function withFilesAsInput(found: FoundPackage, { nested }: ManifestSnapshot): Fo
 /** The folders that have a descriptor file, whether it is valid or not. */
 export function describedFolders({ nested }: ManifestSnapshot): readonly string[] {
   return [...(nested?.keys() ?? [])].filter(isDescriptorPath).map((path) => posix.dirname(path));
-}
-
-/** Whether a path is below a folder. */
-export function isInFolder(path: string, folder: string): boolean {
-  return path.startsWith(folder) && path[folder.length] === "/";
 }
 
 function packageIn(
@@ -294,76 +282,6 @@ function mayHaveFiles(snapshot: ManifestSnapshot, folder: string): boolean {
   if (files + problems.length === 0 && unsettled.size > 0) return false;
   const paths = [...(nested?.keys() ?? []), ...ignored.map(({ file }) => file), ...unsettled];
   return paths.some((path) => isInFolder(path, folder)) || problems.some(({ file }) => isInFolder(`${folder}/`, file));
-}
-
-/** A package of plain manifests, with the file and the `spec` of its descriptor. */
-interface ManifestsPackage {
-  readonly folder: string;
-  readonly descriptor: SourceFile;
-  readonly spec: Descriptor["spec"];
-}
-
-/** Looks up a file or folder in `spec.manifests`. Returns its manifests, or a message that says why it cannot be used. */
-function namedFiles(
-  snapshot: ManifestSnapshot,
-  found: ManifestsPackage,
-  written: string,
-): readonly SourceFile[] | string {
-  const { folder, spec } = found;
-  const named = namedFile(snapshot, found, written);
-  const path = pathInPackage(written);
-  if (typeof named !== "string") return [named];
-  if (path === undefined) return named;
-  const links = snapshot.ignored.flatMap(({ file, reason }) => (reason === REPEATED_LINK ? file : []));
-  const all = [...pathsBelow(snapshot, folder), ...links].filter(
-    (each) => isInFolder(each, folder) && !each.endsWith("/"),
-  );
-  const paths = manifestsBelow(
-    spec,
-    path,
-    all.map((each) => each.slice(folder.length + 1)),
-  );
-  if (paths.length === 0) return path === "." ? "has no manifests: add one" : named;
-  const files = paths.map((each) => namedFile(snapshot, found, each));
-  const failed = files.findIndex((each) => typeof each === "string");
-  if (failed < 0) return files.filter((each) => typeof each !== "string");
-  return describeKustomization(paths) ?? `includes ${paths[failed]}, which ${files[failed]}`;
-}
-
-/** Looks up a manifest file that a descriptor lists. Returns the file, or a message that says why it cannot be used. */
-function namedFile(
-  { nested, ignored }: ManifestSnapshot,
-  { folder, descriptor }: ManifestsPackage,
-  written: string,
-): SourceFile | string {
-  if (/^[a-z]+:\/\//i.test(written)) return "is a URL: download the file into the package's folder";
-  const path = posix.join(folder, written);
-  if (posix.isAbsolute(written) || !isInFolder(path, folder))
-    return "is not a file inside the package: copy the file into its folder";
-  const file = nested?.get(path);
-  if (file === undefined) {
-    const reason = ignored.find((each) => each.file === path)?.reason;
-    if (reason === REPEATED_LINK)
-      return "is a link to a file or folder that is also read elsewhere: replace it by a copy";
-    return reason === undefined
-      ? `is not a file in ${folder}/, nor a folder with manifests: add it, or correct the name`
-      : `is not read (${reason}): rename it`;
-  }
-  if (file === descriptor) return "is the descriptor itself: remove it from the list";
-  if (
-    file.realPath !== undefined &&
-    !isInFolder(unversioned(file.realPath), posix.dirname(unversioned(descriptor.realPath ?? "")))
-  )
-    return "is a link that leaves the package: copy the file into its folder";
-  return file.objects.length + file.problems.length === 0 ? "has no objects: restore it, or remove it" : file;
-}
-
-/**
- * Removes a ConfigMap volume's `..TIMESTAMP` folder from a path, so that paths can be compared even if the files were read
- * from different versions of the volume.
- */
-function unversioned(realPath: string): string {
-  return realPath.replaceAll(/\/\.\.[^/]+(?=\/)/g, "");
 }
 
 function withoutTwin(

@@ -1,8 +1,8 @@
 import { describe, expect, it, vi } from "vitest";
 import { configMap, descriptor, folderOf } from "../../render/packages.case.ts";
 import { loadDirectoryOnce } from "../directory/directory-source.ts";
-import { findPackages, isInFolder } from "./find-packages.ts";
-import { foldersAbove } from "./folders.ts";
+import { findPackages } from "./find-packages.ts";
+import { foldersAbove, isInFolder } from "./folders.ts";
 
 describe("foldersAbove", () => {
   it.each(["a", "a/", "a/b/c.yaml", "ab/c", "/a/b", ""])("agrees with isInFolder on %j", (path) => {

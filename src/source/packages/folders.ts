@@ -26,3 +26,8 @@ function indexOf(files: Files): ReadonlyMap<string, readonly string[]> {
     for (const folder of foldersAbove(path)) if (index.get(folder)?.push(path) === undefined) index.set(folder, [path]);
   return index;
 }
+
+/** Whether a path is below a folder. */
+export function isInFolder(path: string, folder: string): boolean {
+  return path.startsWith(folder) && path[folder.length] === "/";
+}
