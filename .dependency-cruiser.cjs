@@ -3,7 +3,7 @@
 /** Each layer lists its own folders and those of all lower layers. */
 const layer0 = ["errors", "async", "loopback", "appearance"];
 const layer1 = [...layer0, "object", "log", "metrics"];
-const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness", "webhooks"];
+const layer2 = [...layer1, "kube", "manifest", "source", "render", "readiness", "webhooks", "schema"];
 const layer3 = [...layer2, "engine", "journal", "history", "leader-election", "runtime"];
 const sriov = ["api", "original", "config", "policies", "networks", "pools", "drain", "webhook", "simulation"].map(
   (part) => `sriov/controllers/${part}`,
@@ -27,6 +27,7 @@ const LAYERS = {
   source: [...layer1, "manifest"],
   render: [...layer1, "kube", "manifest", "source"],
   readiness: layer1,
+  schema: [...layer0, "object"],
   webhooks: [...layer1, "kube", "readiness"],
   engine: layer2,
   journal: layer2,
@@ -62,11 +63,12 @@ const LAYERS = {
   sandbox: [...layer6, "daemon"],
   cli: [...layer6, "daemon", "sandbox"],
   // Tests check the client against the embedded API server, so the server must not import the client.
-  apiserver: [...layer0, "object", "log"],
+  apiserver: [...layer0, "object", "log", "schema"],
 };
 
 // All npm packages are devDependencies: the published package needs none, because the build bundles these.
 const BUNDLED = [
+  "@cfworker/json-schema",
   "@exodus/bytes",
   "@peculiar/x509",
   "leven",

@@ -27,6 +27,7 @@ const APART = {
   "src/apiserver/index.ts": "apiserver.cjs",
   "src/metrics/index.ts": "metrics.cjs",
   "src/http/self-signed.ts": "certificate.cjs",
+  "src/schema/resource.ts": "schema.cjs",
   "src/kube/socks.ts": "socks.cjs",
   "src/source/git/git-remote.ts": "git.cjs",
 };

@@ -84,6 +84,68 @@ export const CUSTOM_CASES: readonly Case[] = [
     },
   },
   {
+    claim: "words each violation of a schema",
+    async run(bench) {
+      const text = { type: "string" };
+      const rows: readonly (readonly [schema: Json, value: unknown, message: string])[] = [
+        [{ type: "integer" }, "1", 'Invalid value: "string": F in body must be of type integer: "string"'],
+        [
+          { "x-kubernetes-int-or-string": true },
+          true,
+          'Invalid value: "boolean": F in body must be of type integer,string: "boolean"',
+        ],
+        [{ type: "integer", enum: [1, 2] }, 3, 'Unsupported value: 3: supported values: "1", "2"'],
+        [{ ...text, pattern: "(?i)^a\\z" }, "b", `Invalid value: "b": F in body should match '(?i)^a\\z'`],
+        [{ type: "integer", minimum: 1 }, 0, "Invalid value: 0: F in body should be greater than or equal to 1"],
+        [
+          { type: "integer", maximum: 1, exclusiveMaximum: true },
+          1,
+          "Invalid value: 1: F in body should be less than 1",
+        ],
+        [{ type: "integer", multipleOf: 2 }, 3, "Invalid value: 3: F in body should be a multiple of 2"],
+        [{ ...text, minLength: 2 }, "a", 'Invalid value: "a": F in body should be at least 2 chars long'],
+        [{ ...text, maxLength: 2 }, "abc", "Too long: may not be more than 2 bytes"],
+        [{ type: "array", items: text, minItems: 1 }, [], "Invalid value: 0: F in body should have at least 1 items"],
+        [{ type: "array", items: text, maxItems: 1 }, ["a", "b"], "Too many: 2: must have at most 1 item"],
+        [{ type: "array", items: text, "x-kubernetes-list-type": "set" }, ["a", "a"], 'Duplicate value: "a"'],
+        [{ type: "object", properties: { a: text }, required: ["a"] }, { a: null }, "Required value"],
+        [{ ...text, not: { enum: ["a"] } }, "a", 'Invalid value: "": "F" must not validate the schema (not)'],
+      ];
+      await define(bench, [version("v1", Object.fromEntries(rows.map(([schema], at) => [`f${at}`, schema])))]);
+
+      for (const [at, [, value, message]] of rows.entries()) {
+        const body = thing(bench, "v1", { [`f${at}`]: value });
+        const reply = await bench.call({ method: "POST", path: things(bench, "v1"), body });
+
+        expect(reply.body.details.causes.map((cause: Json) => cause.message)).toEqual([
+          message.replace("F", `spec.f${at}`),
+        ]);
+      }
+    },
+  },
+  {
+    claim: "lets an update keep a value that a tightened CRD rejects, but not change it",
+    async run(bench) {
+      await define(bench, [version("v1", { n: { type: "integer" }, a: { type: "string" } })]);
+      await bench.apply(things(bench, "v1", "x"), thing(bench, "v1", { n: 9 }));
+      await bench.call({
+        method: "PATCH",
+        path: `${DEFINITIONS}/things.${bench.namespace}.test`,
+        body: { spec: { versions: [version("v1", { n: { type: "integer", maximum: 3 }, a: { type: "string" } })] } },
+        contentType: "application/merge-patch+json",
+      });
+      await eventually("a changed value is rejected", async () => {
+        const body = { spec: { n: 8 } };
+        const request = { path: things(bench, "v1", "x"), body, contentType: "application/merge-patch+json" };
+        return (await bench.call({ ...request, method: "PATCH", query: { dryRun: "All" } })).status === 422;
+      });
+
+      const kept = await bench.apply(things(bench, "v1", "x"), thing(bench, "v1", { n: 9, a: "new" }));
+
+      expect(kept.body.spec).toEqual({ n: 9, a: "new" });
+    },
+  },
+  {
     claim: "rejects an apply with 422 if it empties a map whose schema type is object",
     async run(bench) {
       await define(bench, [version("v1", { sub: { type: "object", additionalProperties: { type: "string" } } })]);

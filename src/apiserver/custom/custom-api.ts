@@ -1,19 +1,10 @@
 import { isJsonObject, type JsonObject } from "../../object/index.ts";
+import { applyDefaults, fieldName, pruneNulls, pruneUnknown } from "../../schema/index.ts";
 import { metaText } from "../managers/index.ts";
 import { FieldSet, SchemaMismatch, type TypedObject, type Versions, validateTyped } from "../merge/index.ts";
 import type { Api, CustomApi, Subresource } from "../rest/index.ts";
 import { type BuiltinTypes, structuralType, type TypeNode, toGoForm } from "../schema/index.ts";
-import {
-  copyObject,
-  type Draft,
-  type FieldError,
-  isDraft,
-  objectAt,
-  objectsAt,
-  textAt,
-  textsAt,
-} from "../strategy/index.ts";
-import { defaultStructural, pruneUnknown } from "./structural-object.ts";
+import { copyObject, type Draft, isDraft, objectAt, objectsAt, textAt, textsAt } from "../strategy/index.ts";
 import { validateStructural } from "./validate-structural.ts";
 
 const VERBS = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
@@ -89,13 +80,9 @@ function buildApi(source: Source): Api {
       ignored: (at) => (at === version.apiVersion ? ignoredFields(subresource, hasStatus) : undefined),
       convert: (object, at) => convertCustom(object, at, versions),
     }),
-    validate: (object) => validateCustom(object, version.schema),
+    validate: (object, old) => validateStructural(object, old, version.schema),
     custom: customOf(version),
   };
-}
-
-function validateCustom(object: JsonObject, schema: JsonObject): readonly FieldError[] {
-  return validateStructural(object, schema).list;
 }
 
 function subresourcesOf(version: CustomVersion, kind: string): readonly Subresource[] {
@@ -167,12 +154,13 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
     // The result also has no empty values, because the metadata was decoded as an ObjectMeta.
     const { apiVersion: _, kind: __, ...fields } = meta.object;
     draft.metadata = fields;
-    pruneUnknown(draft, version.schema, unknownFields);
+    unknownFields.push(...pruneUnknown(draft, version.schema).map(fieldName));
     return { object: draft, unknownFields };
   };
   return {
     decode,
-    fillDefaults: (object) => defaultStructural(object, version.schema),
+    dropNulls: (object) => pruneNulls(object, version.schema),
+    fillDefaults: (object) => applyDefaults(object, version.schema),
     // Custom resources are compared without normalization: an empty field differs from an absent one.
     canonical: (object) => object,
     toStored(object) {
@@ -183,7 +171,7 @@ function codecOf({ version, storage, metadata }: Source, kind: string): Api["cod
       const known = read.get(stored);
       if (known !== undefined) return known;
       const draft = decode(stored).object;
-      defaultStructural(draft, version.schema);
+      applyDefaults(draft, version.schema);
       read.set(stored, draft);
       return draft;
     },

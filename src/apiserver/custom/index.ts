@@ -6,6 +6,6 @@
  *
  * Invariants: an API is rebuilt when its CRD changes. Objects are stored in the storage version.
  *
- * Not supported: CEL rules, conversion webhooks, and `oneOf`/`anyOf`/`allOf`/`not`.
+ * Not supported: CEL rules, conversion webhooks, and `format`.
  */
 export { CustomResources } from "./custom-resources.ts";

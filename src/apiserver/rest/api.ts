@@ -16,6 +16,8 @@ export interface Subresource {
 export interface Codec {
   /** Decodes a request's object into a new object, and drops and reports unknown fields. Throws DecodeError. */
   decode(object: JsonObject): { readonly object: Draft; readonly unknownFields: readonly string[] };
+  /** Removes the null fields that may not be null, in place. kube-apiserver does not do this in a server-side apply. */
+  dropNulls?(object: Draft): void;
   /** Fills in defaults in place, so the object must not be shared. */
   fillDefaults(object: Draft): void;
   /** Normalizes an object as a round trip through storage would, so that equivalent objects compare as equal. */

@@ -14,6 +14,7 @@ export function decodeBody(request: WriteRequest, body: JsonObject): Draft {
   try {
     const { object, unknownFields } = api.codec.decode({ ...body, apiVersion, kind });
     reportUnknown(request, unknownFields);
+    api.codec.dropNulls?.(object);
     api.codec.fillDefaults(object);
     return api.custom === undefined ? keepReset(object, body) : object;
   } catch (error) {

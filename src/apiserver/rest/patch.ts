@@ -170,6 +170,7 @@ function decodePatched(request: WriteRequest, next: JsonObject): JsonObject {
         throw invalidPatch(next, `strict decoding error: ${messages.join(", ")}`);
       request.warnings.push(...messages);
     }
+    api.codec.dropNulls?.(object);
     api.codec.fillDefaults(object);
     return api.custom === undefined ? keepReset(object, next) : object;
   } catch (error) {

@@ -44,6 +44,10 @@ export class FieldErrors {
     this.#add("FieldValueTooLong", field, "Too long", `may not be more than ${max} bytes`);
   }
 
+  tooMany(field: string, count: number, max: number): void {
+    this.#add("FieldValueTooMany", field, `Too many: ${count}`, `must have at most ${max} item${max === 1 ? "" : "s"}`);
+  }
+
   typeInvalid(field: string, value: unknown, detail: string): void {
     this.#add("FieldValueTypeInvalid", field, `Invalid value: ${describe(value)}`, detail);
   }
