@@ -43,7 +43,7 @@ const cases: readonly (readonly [claim: string, file: string, content: string, r
   ["refuse a higher folder", "object/higher.ts", uses("../kube/index.ts"), "layer-object"],
   ["refuse the client the embedded API server", "kube/oracle.ts", uses("../apiserver/index.ts"), "layer-kube"],
   ["refuse the embedded API server the client", "apiserver/client.ts", uses("../kube/index.ts"), "layer-apiserver"],
-  ["refuse one controller another", "addons/other.ts", uses("../sriov/config/index.ts"), "layer-controllers-addon"],
+  ["refuse one controller another", "addons/other.ts", uses("../sriov/controllers/config/index.ts"), "layer-addons"],
   ["refuse the daemon the command line", "daemon/cli.ts", uses("../cli/index.ts"), "layer-daemon"],
   ["refuse a neighbour of the same layer", "manifest/neighbour.ts", uses("../kube/index.ts"), "layer-manifest"],
   ["refuse the probes' server the client", "http/client.ts", uses("../kube/index.ts"), "layer-http"],

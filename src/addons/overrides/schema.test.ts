@@ -8,7 +8,7 @@ import { overrideAddons } from "./addons.ts";
 import { parseOverrides } from "./parse.ts";
 
 const schemaOf = (name: string) =>
-  readFileSync(new URL(`../../../../deploy/schemas/${name}.json`, import.meta.url), "utf8");
+  readFileSync(new URL(`../../../deploy/schemas/${name}.json`, import.meta.url), "utf8");
 const addon = (rest: object) => ({
   apiVersion: "keelson.dev/v1alpha1",
   kind: "Addon",

@@ -9,7 +9,8 @@ import { runCli } from "../test-host.case.ts";
 const object = { group: "", kind: "ConfigMap", namespace: "a", name: "b" };
 const held: HeldReport = {
   digest: "d1",
-  objects: [{ object, uid: "1", reason: "its file is empty", confirmable: true }],
+  objects: [{ object, uid: "1", reason: "its file is empty", confirmable: true, findings: [0] }],
+  findings: [{ rule: "source", effect: "confirm", message: "its file is empty" }],
 };
 const plan = { steps: [{ action: "delete", object, reason: "left", diff: [] }], summary: { delete: 1 }, held };
 const revisions = [{ revision: 7 }, { revision: 9 }] as unknown as readonly RevisionSummary[];
@@ -97,6 +98,7 @@ describe("keelson prune with separate confirmations", () => {
     reason: "labels",
     confirmable: true,
     foreign: true,
+    findings: [0],
   } as const;
   const changes = [{ object: { ...object, name: "as.example.test" }, digest: "d3", reason: "drops spec.x" }];
   const all: HeldReport = { ...held, objects: [...held.objects, foreign], foreignDigest: "d2", changes };

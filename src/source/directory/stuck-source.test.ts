@@ -19,7 +19,7 @@ class LossyClock extends ManualClock implements Clock {
 }
 
 describe("a directory's reader", () => {
-  it.each(["heartbeat", "heart"] as const)("is stuck once its loop hangs, and not before (option %s)", async (name) => {
+  it("is stuck once its loop hangs, and not before", async () => {
     const clock = new LossyClock();
     const ticking = new ManualClock();
     const watchdog = new Watchdog(ticking);
@@ -31,7 +31,7 @@ describe("a directory's reader", () => {
       }
     };
     writeFileSync(join(fixture.path, "a.yaml"), "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n");
-    const source = new DirectorySource({ root: fixture.path, clock, [name]: watchdog.heart("source") });
+    const source = new DirectorySource({ root: fixture.path, clock, heartbeat: watchdog.heart("source") });
     const snapshots: number[] = [];
     const listener = { onSnapshot: () => snapshots.push(1), onWarning: () => {} };
     const watching = source.watch(listener, fixture.signal);
