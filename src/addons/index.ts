@@ -41,7 +41,7 @@ export {
   wantedContent,
 } from "./decide/index.ts";
 export * from "./desired/index.ts";
-export { checkFix, commandLine, type NextCommand, retry, seeVersions } from "./explain/index.ts";
+export { checkFix, commandLine, type NextCommand, retry, seeVersions, withCommands } from "./explain/index.ts";
 export * from "./health/index.ts";
 export {
   FenceKeeper,

@@ -31,6 +31,11 @@ export function commandLine({ args }: NextCommand, { directory = DIR, overrides 
   return ["keelson", ...words, ...(set === "" ? [] : ["--set", set])].map(shellQuote).join(" ");
 }
 
+/** A text with the commands that lead on, for an output that has only one line. */
+export function withCommands(text: string, next: readonly NextCommand[] = []): string {
+  return [text, ...next.map((command) => `${command.purpose}: ${commandLine(command)}`)].join(". ");
+}
+
 /** Without an add-on, it checks the whole set. */
 export function checkFix(addon?: string): NextCommand {
   return { purpose: "To check a fix", args: addon === undefined ? ["plan", DIR] : ["plan", DIR, addon] };

@@ -17,6 +17,7 @@ export {
   seeVersions,
   seeWhy,
   unpause,
+  withCommands,
 } from "./commands.ts";
 export { explain } from "./explain.ts";
 export type { Explanation, Observation, Subject } from "./explanation.ts";

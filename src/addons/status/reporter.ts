@@ -14,7 +14,7 @@ import { apiVersionOf, describeRef, type GroupVersionKind, groupKindKey, parseRe
 import { type SetNames, SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import { adviceForKnownManager, adviceOn } from "../desired/contested.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
-import { commandLine } from "../explain/index.ts";
+import { withCommands } from "../explain/index.ts";
 import { failureText } from "../health/failure-text.ts";
 import { explainRemoval } from "./held-explanation.ts";
 import { pausedMessage, placeOf, sourceMessages } from "./log-messages.ts";
@@ -192,8 +192,7 @@ export class AddonReporter implements EngineListener {
     for (const [addon, { detail, title, ends, next }] of unreportedIn(stages)) {
       const key = `stage ${addon}`;
       keys.add(key);
-      const commands = next.map((command) => `. ${command.purpose}: ${commandLine(command)}`);
-      const reason = `${detail ?? title}${commands.join("")}`;
+      const reason = withCommands(detail ?? title, next);
       const level = ends === "by-user" ? "warn" : "info";
       const message = "Add-on {addon} is not applied: {reason}";
       if (this.#options.changeLog.report({ key, level, message, fields: { addon, reason } }))

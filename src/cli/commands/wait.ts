@@ -353,7 +353,9 @@ function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
   );
   if (addon === undefined) return undefined;
   const { name, stage, message = "being rendered" } = addon;
-  return stage === "failed" ? `${name} has failed: ${message}${seeStatus(name)}` : `${name} is ${message}`;
+  return stage === "failed"
+    ? `${name} has failed: ${message}${seeStatus(name)}`
+    : `${name} is ${message}${addon.next ? seeStatus(name) : ""}`;
 }
 
 function seeStatus(addon: string | undefined): string {

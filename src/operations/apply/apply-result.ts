@@ -14,6 +14,7 @@ import {
   type SetParts,
   stagesOf,
   unreportedIn,
+  withCommands,
   withHeldChanges,
 } from "../../addons/index.ts";
 import { compareSteps, type EngineStatus, isHeld, type Plan } from "../../engine/index.ts";
@@ -89,7 +90,9 @@ function unfinishedAddons(parts: SetParts, awaitsReadiness: boolean): readonly P
     const place = settings.folder === undefined ? NO_PLACE : { file: `${settings.folder}/${DESCRIPTOR_FILE}`, line: 0 };
     const error = packages.errorOf(name);
     if (source === undefined) return unfinishedRemoval(name, attempt, error);
-    if (unreported.has(name)) return { ...place, message: `add-on ${name} is not applied: ${reason}` };
+    const next = unreported.get(name)?.next;
+    if (next !== undefined)
+      return { ...place, message: withCommands(`add-on ${name} is not applied: ${reason}`, next) };
     const isPaused = kind === "paused" && awaitsReadiness && (isBehind === true || isWaiting === true);
     const isUnderWay = error === undefined && (kind === "rendering" || kind === "hooks" || kind === "taking-over");
     const message = packages.views.find((view) => view.name === name)?.message ?? reason;

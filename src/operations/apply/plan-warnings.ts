@@ -1,4 +1,4 @@
-import { type SetParts, stagesOf, unreportedIn } from "../../addons/index.ts";
+import { type SetParts, stagesOf, unreportedIn, withCommands } from "../../addons/index.ts";
 import { refKey } from "../../object/index.ts";
 import { isAllMaskedWarning } from "../../render/index.ts";
 import { isFromCrds } from "../../source/index.ts";
@@ -65,9 +65,12 @@ function ofMaskedAddons({ cycle, keeper }: SetParts, steps: readonly StepReport[
 }
 
 function ofWaitingVersions(parts: SetParts): Warnings {
-  return unreportedIn(stagesOf(parts)).map(([addon, { title, detail = title }]) => ({
+  return unreportedIn(stagesOf(parts)).map(([addon, { title, detail = title, next }]) => ({
     addon,
-    message: `it is not applied: ${detail}`,
+    message: withCommands(
+      `it is not applied: ${detail}`,
+      next.filter(({ args }) => args[0] !== "plan"),
+    ),
   }));
 }
 
