@@ -51,14 +51,16 @@ describe("validateResource", () => {
     [PORTS, [{ name: "a", prot: 1 }], "error spec.f[0].prot: is not declared in the CRD's schema"],
     [PORTS, [{ name: "a" }, { name: "a", protocol: "TCP" }], "error spec.f[1]: is a duplicate of an earlier item"],
     [{ type: "object", additionalProperties: SMALL }, { "a/b~%ü": 4 }, "error spec.f.a/b~%ü: must be at most 3"],
-    [{ type: "object", properties: { a: TEXT }, required: ["a"] }, { a: null }, "warning spec.f.a: is required"],
+    [{ type: "object", properties: { a: TEXT }, required: ["a"] }, {}, "warning spec.f.a: is required"],
+    [SMALL, null, "warning spec.f: is null, but not nullable: remove the field"],
     [{ type: "object" }, { a: 1 }, "warning spec.f.a: is not declared in the CRD's schema, so the API server drops it"],
   ])("judges %j", async (field, value, line) => {
     expect(await lines(crdOf(field), dial(value))).toEqual([line]);
   });
 
   it.each<[string, unknown, unknown]>([
-    ["null", SMALL, null],
+    ["null if it is nullable", { ...SMALL, nullable: true }, null],
+    ["null if there is a default", { ...SMALL, default: 1 }, null],
     ["a default", { type: "object", properties: { a: { ...TEXT, default: "a" } }, required: ["a"] }, {}],
     ["preserved fields", PRESERVE, [{ a: { b: 1 } }]],
     ["a pattern in Go's syntax", { ...TEXT, pattern: "(?i)\\A\\pL+\\z" }, "Ä"],

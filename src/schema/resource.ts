@@ -56,7 +56,7 @@ export function objectionsTo(crd: KubeObject, manifest: KubeObject): readonly Ob
   const schema = schemaOf(version);
   // A CRD from before Kubernetes 1.22 may preserve all unknown fields, and need not have a structural schema.
   if (schema === undefined || fieldOf(crd.spec, "preserveUnknownFields") === true) return [];
-  const { object, unknown } = settled(manifest, schema);
+  const { object, unknown, nulls } = settled(manifest, schema);
   const violations = violationsOf(object, schema);
   if (violations === undefined) return [];
   const mistyped = violations.filter(({ kind }) => kind === "type").map(({ path }) => path);
@@ -64,6 +64,8 @@ export function objectionsTo(crd: KubeObject, manifest: KubeObject): readonly Ob
     ...unknown
       .filter((path) => !mistyped.some((outer) => outer.every((step, at) => step === path[at])))
       .map((path) => unknownField(path, schema)),
+    // Other writes prune these. A server-side apply rejects them, unless a mutating webhook drops them.
+    ...nulls.map((path) => objection({ path, value: null }, "is null, but not nullable: remove the field", "maybe")),
     ...violations.map((violation) => invalidValue(violation, schema)),
     ...duplicatesIn(object, schema).map(({ path, identity }) =>
       objection({ path, value: identity }, "is a duplicate of an earlier item", "always"),
@@ -95,13 +97,19 @@ function schemaOf(version: JsonObject | undefined): JsonObject | undefined {
   return isJsonObject(schema) ? schema : undefined;
 }
 
-/** A copy of the object as the server validates it, and the fields that were pruned because they are unknown. */
-function settled(source: KubeObject, schema: JsonObject): { object: JsonObject; unknown: readonly ValuePath[] } {
+/** A copy of an object as the server validates it, and the fields that were pruned. */
+interface Settled {
+  readonly object: JsonObject;
+  readonly unknown: readonly ValuePath[];
+  readonly nulls: readonly ValuePath[];
+}
+
+function settled(source: KubeObject, schema: JsonObject): Settled {
   const object = structuredClone(source);
   const unknown = pruneUnknown(object, schema);
-  pruneNulls(object, schema);
+  const nulls = pruneNulls(object, schema);
   applyDefaults(object, schema);
-  return { object, unknown };
+  return { object, unknown, nulls };
 }
 
 function objection(at: Pick<Objection, "path" | "value">, message: string, rejected: Objection["rejected"]): Objection {

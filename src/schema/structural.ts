@@ -41,14 +41,16 @@ function prune(value: unknown, schema: JsonObject, path: ValuePath): readonly Va
   });
 }
 
-/** Removes each field that is null, unless it is nullable or has a default. A null item of a list stays. */
-export function pruneNulls(value: unknown, schema: JsonObject): void {
-  for (const [step, child] of childrenOf(value)) {
+/** Removes each field that is null, unless it is nullable or has a default, and returns their paths. A list's null item stays. */
+export function pruneNulls(value: unknown, schema: JsonObject, path: ValuePath = []): readonly ValuePath[] {
+  return childrenOf(value).flatMap(([step, child]) => {
     const next = schemaOfStep(schema, step);
-    if (next === undefined) continue;
-    if (child !== null) pruneNulls(child, next);
-    else if (isJsonObject(value) && next.nullable !== true && !hasDefault(next)) Reflect.deleteProperty(value, step);
-  }
+    if (next === undefined) return [];
+    if (child !== null) return pruneNulls(child, next, [...path, step]);
+    if (!isJsonObject(value) || next.nullable === true || hasDefault(next)) return [];
+    Reflect.deleteProperty(value, step);
+    return [[...path, step]];
+  });
 }
 
 /** Fills in the schema's defaults. A default also replaces null, unless the field is nullable. */
