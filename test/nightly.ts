@@ -14,7 +14,7 @@ export function firstOrAll<T>(count: number, cases: readonly T[]): readonly T[] 
  * tests run their full number of repetitions.
  */
 const SHORT: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200" },
+  conformance: { KEELSON_DIFFERENTIAL_SEQUENCES: "200", KEELSON_SCHEMA_RESOURCES: "60" },
   crashes: { KEELSON_CRASH_RUNS: "1" },
   integration: {
     KEELSON_FUZZ_EDITS: "300",
