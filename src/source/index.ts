@@ -85,6 +85,7 @@ export type { PackageContent } from "./packages/with-packages.ts";
 export { isFromCrds, missingNamespaces, renderManifests, withPackages } from "./packages/with-packages.ts";
 export { confidentialValues } from "./sops/confidential-values.ts";
 export { describeCiphertext, mayHaveEncodedCiphertext } from "./sops/hidden-ciphertext.ts";
+export { mayBePlaceholder } from "./sops/placeholders.ts";
 export type { SopsOptions } from "./sops/run-sops.ts";
 export { standInText, withStandIns } from "./sops/stand-ins.ts";
 export type { Source, SourceListener } from "./source.ts";

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import {
   conflictingFields,
   describeAbsence,
@@ -10,12 +11,13 @@ import { type Declaration, describeDuplicates } from "../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
 import { namespaceOf } from "../../manifest/index.ts";
 import { compareRefs, type ObjectRef, parseApiVersion, refKey } from "../../object/index.ts";
-import { type OperationIo, renderSettings } from "../../setup/index.ts";
+import { isSingleFile, type OperationIo, renderSettings } from "../../setup/index.ts";
 import type { LintObject, LintReport } from "../reports.ts";
 import { comparePlaces } from "./compare-places.ts";
 import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environment-files.ts";
 import { networkAdvice } from "./network-advice.ts";
 import { environmentOf, loadEachOffline, type OfflinePackage, offlineRules } from "./render-packages.ts";
+import { resourceFindings } from "./resource-findings.ts";
 import { lacksValues, valueWarnings } from "./value-warnings.ts";
 import { unsubstitutedNames } from "./variables.ts";
 import { webhookAdvice } from "./webhook-advice.ts";
@@ -31,12 +33,16 @@ export async function lint(settings: Settings, io: OperationIo): Promise<LintRep
   const packages = loaded.flatMap((each) => each.packages);
   for (const [name, advice] of await adviceFor(packages, () => loadVariants(settings, io)))
     io.log.warn("Package {package}: {advice}", { package: name, advice });
-  for (const fields of distinct(loaded.flatMap((each) => [...networkAdvice(each), ...webhookAdvice(each, settings)])))
+  const root = isSingleFile(settings) ? dirname(settings.addonPath) : settings.addonPath;
+  const resources = await Promise.all(loaded.map((each) => resourceFindings(each, { root, locked })));
+  const advice = loaded.flatMap((each) => [...networkAdvice(each), ...webhookAdvice(each, settings)]);
+  for (const fields of distinct([...advice, ...resources.flatMap((each) => each.advice)]))
     io.log.warn("Add-on {addon}: {advice}", fields);
   const charts = distinct(packages.flatMap(({ name = "", chart }) => (chart === undefined ? [] : [{ name, chart }])));
-  const reports = loaded.map((each) => {
+  const reports = loaded.map((each, at) => {
     const report = lintReport(withRuleProblems(each.snapshot, offlineRules(each)));
-    return { ...report, problems: [...report.problems, ...unsubstitutedNames(each)].sort(comparePlaces) };
+    const problems = [...report.problems, ...unsubstitutedNames(each), ...(resources[at]?.problems ?? [])];
+    return { ...report, problems: problems.sort(comparePlaces) };
   });
   const environments = loaded.flatMap(({ snapshot }) => environmentOf(snapshot) ?? []);
   const rendered = loaded.flatMap(({ snapshot, packages }) =>

@@ -10,6 +10,7 @@ import {
   withMaskedLeaves,
 } from "../../object/index.ts";
 import { contentOf, type Format, isCiphertext, type Part } from "./ciphertext.ts";
+import { placeholderFor } from "./placeholders.ts";
 import { runSops, type SopsOptions } from "./run-sops.ts";
 
 /** A decrypted file. */
@@ -96,15 +97,7 @@ function standInFor(document: Document): unknown {
   const visit = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.filter((item) => !String(item).endsWith("type:comment]")).map(visit);
     if (isJsonObject(value)) return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, visit(part)]));
-    if (!isCiphertext(value)) return value;
-    const type = /type:(\w+)\]$/.exec(String(value))?.[1];
-    // An encrypted string may be a value in a Secret's `data` or an object's name. Its placeholder must therefore be valid
-    // both as base64 and as a name.
-    return type === "bool"
-      ? false
-      : type === "int" || type === "float"
-        ? 1
-        : `encr${contentDigest(`${value}`).slice(0, 8)}`;
+    return isCiphertext(value) ? placeholderFor(String(value)) : value;
   };
   const content = contentOf(document);
   const { sops: _, ...rest } = isJsonObject(content) ? content : {};
