@@ -64,13 +64,13 @@ export async function readInstallation(cluster: ClusterObjects): Promise<Install
   };
 }
 
-/** The Deployments of one of Flux's controllers, with its shards. Empty if they may not be listed. */
+/** The Deployments of one of Flux's controllers, with its shards. Undefined if they may not be listed. */
 export async function controllersOf(
   name: "kustomize" | "helm",
-  cluster: ClusterObjects,
-): Promise<readonly KubeObject[]> {
-  const deployments = await cluster.list({ group: "apps", kind: "Deployment" }).catch(unlessForbidden([]));
-  return deployments.filter(
+  cluster: Pick<ClusterObjects, "list">,
+): Promise<readonly KubeObject[] | undefined> {
+  const deployments = await cluster.list({ group: "apps", kind: "Deployment" }).catch(unlessForbidden(undefined));
+  return deployments?.filter(
     ({ metadata }) =>
       metadata.name?.includes(`${name}-controller`) && metadata.labels?.["app.kubernetes.io/part-of"] === "flux",
   );
@@ -81,7 +81,7 @@ export async function controllersOf(
  * them, so there a suspended child that is still in Git looks like one that was removed.
  */
 export async function listsSkippedObjects(cluster: ClusterObjects): Promise<boolean> {
-  const containers = (await controllersOf("kustomize", cluster)).flatMap((each) =>
+  const containers = ((await controllersOf("kustomize", cluster)) ?? []).flatMap((each) =>
     listAt(each, "spec.template.spec.containers"),
   );
   const images = containers
