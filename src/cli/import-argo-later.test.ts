@@ -130,6 +130,7 @@ describe.skipIf(LACKS_PROGRAMS)("an Application that cannot keep its meaning", {
     });
     const patch = JSON.stringify([{ op: "replace", path: "/stringData/password", value: "canary" }]);
     const updated = { annotations: { "argocd-image-updater.argoproj.io/image-list": "web" } };
+    await site.application("hydrated", { path: "app" }, { spec: { sourceHydrator: { drySource: { path: "app" } } } });
     await site.application("moved", { path: "web", helm: { namespace: "other" } });
     await site.application("patched", { path: "app", kustomize: { patches: [{ target: { kind: "Secret" }, patch }] } });
     await site.application("updated", { path: "app" }, { metadata: updated });
@@ -140,7 +141,7 @@ describe.skipIf(LACKS_PROGRAMS)("an Application that cannot keep its meaning", {
     const { units = [] } = await site.imported();
 
     expect(units.map(({ outcome, message }) => `${outcome} ${message}`)).toEqual(
-      ["helm.namespace", "may be secret", "Image Updater", "the ImageUpdater all"].map((text) =>
+      ["sourceHydrator", "helm.namespace", "may be secret", "Image Updater", "the ImageUpdater all"].map((text) =>
         expect.stringMatching(`^not-imported .*${text}`),
       ),
     );

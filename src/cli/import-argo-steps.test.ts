@@ -61,6 +61,20 @@ describe.skipIf(LACKS_PROGRAMS)("import of Argo CD's Applications", () => {
     expect(steps.at(-1)).toMatch(/^kubectl delete crd applicationsets\S+ applications\S+ appprojects\S+ --/);
   });
 
+  it("moves a later wave although the Application that installs Argo CD stays", async () => {
+    const site = await argoSite(folders("first", "own", "last"));
+    const own = [CONTROLLER, configMap("own")];
+    await site.application("first", { path: "first" }, { runs: [configMap("first")], metadata: inWave("1") });
+    await site.application("argocd", { path: "own" }, { runs: own, metadata: inWave("2") });
+    await site.application("last", { path: "last" }, { runs: [configMap("last")], metadata: inWave("3") });
+    await site.application("bad", { path: "first", plugin: {} });
+
+    const report = await site.imported();
+
+    expect([report.of("argocd")?.outcome, report.of("last")?.outcome]).toEqual(["differs", "takes-over"]);
+    expect(site.written("last/keelson.yaml")).toContain("keelson.dev/install-after: first\n");
+  });
+
   it("deletes neither the child of a set that stays, nor Argo CD or the Application that installs it", async () => {
     const site = await argoSite(folders("good"));
     const metadata = { ...OF_SET, finalizers: ["resources-finalizer.argocd.argoproj.io"] };

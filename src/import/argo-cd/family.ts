@@ -51,20 +51,22 @@ export class Family {
     return reachable([member], (each) => this.parentsOf(each)).size;
   }
 
-  /** The Applications in the sync wave before that of an Application, or of its set. */
-  needsOf(application: Application): readonly Application[] {
+  /** The Applications in the sync wave before that of an Application, or of its set. Those in `unordered` are in no wave. */
+  needsOf(application: Application, unordered: readonly Member[]): readonly Application[] {
     const sets = this.parentsOf(application).filter(({ kind }) => kind === "ApplicationSet");
-    const earlier = [application, ...sets].flatMap((each) => this.#waveBefore(each));
+    const earlier = [application, ...sets].flatMap((each) => this.#waveBefore(each, unordered));
     return earlier.flatMap((each) => (each.kind === "Application" ? each : this.childrenOf(each)));
   }
 
-  #waveBefore(member: Member): readonly Member[] {
+  #waveBefore(member: Member, unordered: readonly Member[]): readonly Member[] {
     const [parent] = this.parentsOf(member);
     // Without a parent, only the members that name a wave are meant to be in an order.
     const isSibling = (each: Member): boolean =>
       this.parentsOf(each)[0] === parent && (parent !== undefined || WAVE in (each.object.metadata.annotations ?? {}));
     if (!isSibling(member)) return [];
-    const earlier = [...this.#parents.keys()].filter((each) => isSibling(each) && waveOf(each) < waveOf(member));
+    const earlier = [...this.#parents.keys()].filter(
+      (each) => isSibling(each) && !unordered.includes(each) && waveOf(each) < waveOf(member),
+    );
     const last = Math.max(...earlier.map(waveOf));
     return earlier.filter((each) => waveOf(each) === last);
   }

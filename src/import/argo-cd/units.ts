@@ -14,8 +14,11 @@ import { readsAddons } from "./reads-addons.ts";
 export async function readApplications(cluster: ClusterObjects): Promise<readonly Unit[]> {
   const family = await readFamily(cluster);
   const units: Unit[] = [];
-  for (const application of family.applications) {
-    const objects = await declaredBy(application, cluster);
+  const declared = new Map<Application, readonly Labelled[]>();
+  for (const application of family.applications) declared.set(application, await declaredBy(application, cluster));
+  // These move last, so a later wave that waited for them could not move before all others.
+  const installers = [...declared].flatMap(([application, objects]) => (objects.some(isController) ? application : []));
+  for (const [application, objects] of declared) {
     const own = ownAmong(objects, application.home);
     const inventory = objects.filter((each) => !own.includes(each));
     const children = family.childrenOf(application).map(managerOf);
@@ -29,14 +32,15 @@ export async function readApplications(cluster: ClusterObjects): Promise<readonl
     units.push({
       ...{ ...managerOf(application), children, inventory, draft },
       covers: children,
-      needs: family.needsOf(application).map(managerOf),
+      needs: family.needsOf(application, installers).map(managerOf),
       packaging: packagingOf(managerOf(application)),
-      requires: (objects.some(isController) ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a)) : []).map(
-        (each) => ({
-          manager: managerOf(each),
-          why: `installs Argo CD, which ${keyOf(each)} still needs`,
-        }),
-      ),
+      requires: (installers.includes(application)
+        ? others.sort((a, b) => family.depthOf(b) - family.depthOf(a))
+        : []
+      ).map((each) => ({
+        manager: managerOf(each),
+        why: `installs Argo CD, which ${keyOf(each)} still needs`,
+      })),
       check: () => checkApplication(application, cluster),
       readsAddons: (clone, addons) => application.sources.map((each) => readsAddons(each, clone, addons)),
       inputs: () => Promise.resolve({ copies: [], sops: {} }),
