@@ -29,6 +29,7 @@ import { isWithClaimTemplates } from "../store/rendered.ts";
 import { keelsonEntries, locate } from "../take-over/managers.ts";
 import { hookRefs, isProtectedInChart, withHookObjects } from "./hooks.ts";
 import { leaveHooks } from "./objects.ts";
+import { claimsOfHooks } from "./owned-data.ts";
 
 /** If an object of these kinds remains, the Secrets and ConfigMaps that hooks created stay too, because it may need them. */
 const NEEDS_SETTINGS = ["Deployment", "StatefulSet", "DaemonSet", "CronJob", "PersistentVolumeClaim"];
@@ -101,7 +102,11 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
   const recent = await Promise.all(recentRenders(addon).map((each) => loadRender(each, view.bodies, signal)));
   const isUnmanaged = addon.settings.mode === "Unmanaged";
   const remaining = view.itemsOf(name).flatMap(([key]) => view.rowOf(key)?.live ?? []);
+  const shared = hooksOfOthers(context);
+  const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(identityOf(ref)));
+  const owners = await claimsOfHooks(isUnmanaged ? [] : refs, context);
   const keepsSettings =
+    owners.size > 0 ||
     render?.objects.some(isWithClaimTemplates) === true ||
     addon.hookObjects?.some(({ kind }) => kind === "PersistentVolumeClaim") === true ||
     render?.passwords !== undefined ||
@@ -109,13 +114,11 @@ async function cleanUp(context: StepContext, addon: Addon): Promise<void> {
       ({ terminating, ref }) =>
         terminating === undefined && (NEEDS_SETTINGS.includes(ref.kind) || isCustomResource(ref)),
     );
-  const shared = hooksOfOthers(context);
-  const refs = withHookObjects(addon.hookObjects, hookRefs(render)).filter((ref) => !shared.has(identityOf(ref)));
   const required = isUnmanaged ? refs : await requiredOf(refs, context);
   const keepsRunning = runsOn(ports, { name, addon });
   let isMoved: Promise<boolean> | undefined;
   const isDeleted = async (ref: HookRef): Promise<boolean> => {
-    if (required.includes(ref) || !isDisposable(ref, recent, keepsRunning)) return false;
+    if (required.includes(ref) || owners.has(ref) || !isDisposable(ref, recent, keepsRunning)) return false;
     if (keepsSettings && ["Secret", "ConfigMap"].includes(ref.kind)) return false;
     isMoved ??= runsInAnotherSet(render, context);
     return !(await isMoved);

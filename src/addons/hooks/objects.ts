@@ -11,6 +11,7 @@ import {
   HOOK_ATTEMPT_ANNOTATION,
   HOOK_MANAGER,
   hasProtection,
+  holdsData,
   type KubeObject,
   MODE_LABEL,
   type SecretMask,
@@ -18,6 +19,7 @@ import {
 } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { ExitWatch } from "../health/failure-keeper.ts";
+import { claimsOfHooks, isAwaited } from "./owned-data.ts";
 import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./progress.ts";
 
 /** Identifies the attempt that created a hook object, so that a new leader can resume that attempt. */
@@ -116,7 +118,7 @@ export async function deleteHooks(
 ): Promise<void> {
   for (const hook of hooks.filter((each) => policiesOf(each).includes(policy)).reverse()) {
     const found = await find(hook, context);
-    if (attemptOf(found.live)?.startsWith(context.run.id)) await remove(found, context);
+    if (isCreatedBy(context.run, found.live)) await remove(found, context);
   }
 }
 
@@ -161,11 +163,12 @@ export async function leaveHooks(
 /**
  * Creates a hook's object. If the object already exists, applies over it, as Helm does. The existing object is deleted first
  * if the hook has the policy `before-hook-creation`. An existing Job or Pod is also deleted first if it has not succeeded,
- * or if the API server rejects the update.
+ * or if the API server rejects the update. No policy deletes data that was there before this run.
  */
 async function start(hook: ManifestObject, found: Found, context: HookContext): Promise<KubeObject> {
   const { live } = found;
   if (live === undefined) return create(hook, found, context);
+  if (await hasEarlierData(hook, found, context)) return createOverData(hook, found, context);
   const isReplaced = policiesOf(hook).includes("before-hook-creation") || (isAwaited(hook) && !hasSucceeded(live));
   if (!isReplaced)
     try {
@@ -175,6 +178,32 @@ async function start(hook: ManifestObject, found: Found, context: HookContext): 
     }
   await remove(found, context);
   return create(hook, { ...found, live: undefined }, context);
+}
+
+/**
+ * Whether a delete policy would take a volume, a Namespace or an owner of claims that this run has not created.
+ *
+ * @throws KeelsonError `Refused` if that cannot be checked
+ */
+async function hasEarlierData(hook: ManifestObject, { target, live }: Found, context: HookContext): Promise<boolean> {
+  if (live?.metadata.deletionTimestamp !== undefined || isCreatedBy(context.run, live)) return false;
+  if (holdsData(groupVersionKindOf(hook))) return true;
+  const [owned] = (
+    await claimsOfHooks([{ apiVersion: hook.apiVersion, kind: hook.kind, ...target }], context)
+  ).values();
+  if (owned?.doubt !== undefined)
+    throw new KeelsonError("Refused", `its object is not replaced, because it may own claims: ${owned.doubt}`);
+  return owned !== undefined;
+}
+
+/** Updates an object in place. It does not get the id of this run, so the run's other delete policies pass it over. */
+function createOverData(hook: ManifestObject, found: Found, context: HookContext): Promise<KubeObject> {
+  const run = { ...context.run, id: `kept ${context.run.id}` };
+  return create(hook, found, { ...context, run }).catch((cause: unknown) => {
+    if (!isKeelsonError(cause, "Immutable")) throw cause;
+    const message = `${cause.message}. Keelson does not replace it, because that would delete data: undo the change, or delete it with kubectl`;
+    throw new KeelsonError("Refused", message, { cause });
+  });
 }
 
 /**
@@ -195,10 +224,6 @@ export function policiesOf(hook: ManifestObject): readonly string[] {
   return written.split(",").map((policy) => policy.trim().toLowerCase());
 }
 
-function isAwaited({ apiVersion, kind }: ManifestObject): boolean {
-  return ["batch/v1 Job", "v1 Pod"].includes(`${apiVersion} ${kind}`);
-}
-
 function expires(hook: ManifestObject): boolean {
   return hook.kind === "Job" && fieldOf(treeOf(hook).spec, "ttlSecondsAfterFinished") !== undefined;
 }
@@ -209,6 +234,10 @@ function attemptName({ id, event, done, failures }: HookRun): string {
 
 function attemptOf(live: KubeObject | undefined): string | undefined {
   return live?.metadata.annotations?.[ATTEMPT_ANNOTATION];
+}
+
+function isCreatedBy({ id }: HookRun, live: KubeObject | undefined): boolean {
+  return attemptOf(live)?.startsWith(id) === true;
 }
 
 async function find(hook: ManifestObject, { client, clock, signal, namespace }: HookContext): Promise<Found> {

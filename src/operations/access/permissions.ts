@@ -71,7 +71,7 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
   permissions.push(
     ...(await chartPermissions(input, place)),
     ...rollbackPermissions(input),
-    ...claimPermissions(desired),
+    ...claimPermissions(input),
     ...podPermissions(input, place),
     ...listedForWebhooks(desired).flatMap(([resource, at]) => permissionsTo(resource, place(at), ["list"])),
   );
@@ -114,8 +114,9 @@ function podPermissions(
 }
 
 /** Before it deletes a custom resource or StatefulSet, Keelson follows the owner references of the claims. */
-function claimPermissions({ objects }: DesiredSet): readonly Permission[] {
-  const refs = [...objects.values()].flatMap(({ ref, mode }) => (mode === "Reconcile" ? ref : []));
+function claimPermissions({ desired, hooks = [] }: PermissionsInput): readonly Permission[] {
+  const refs = [...desired.objects.values()].flatMap(({ ref, mode }) => (mode === "Reconcile" ? ref : []));
+  refs.push(...hooks.map(({ ref }) => ref));
   const custom = refs.filter(isCustomResource);
   const listed = [
     ...(custom.length > 0 || refs.some(({ kind }) => kind === "StatefulSet")

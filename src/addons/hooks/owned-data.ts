@@ -1,0 +1,33 @@
+// Finds the claims that the garbage collector would delete with the objects of hooks.
+import { type OwnedClaims, ownedClaims } from "../../engine/index.ts";
+import type { HookRef } from "../../history/index.ts";
+import { groupVersionKindOf, refKey } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+
+/** Whether Keelson waits for a hook to end. Such a hook can run again only as a new object. */
+export function isAwaited({ apiVersion, kind }: Pick<HookRef, "apiVersion" | "kind">): boolean {
+  return ["batch/v1 Job", "v1 Pod"].includes(`${apiVersion} ${kind}`);
+}
+
+/** Those of these hooks whose objects own claims, or may. What a Job or Pod owns is its scratch space, and does not count. */
+export async function claimsOfHooks(
+  hooks: readonly HookRef[],
+  { client, signal }: Term,
+): Promise<ReadonlyMap<HookRef, OwnedClaims>> {
+  const located = [];
+  for (const hook of hooks.filter((each) => !isAwaited(each))) {
+    const resource = await client.discovery.find(groupVersionKindOf(hook), signal);
+    if (resource === undefined) continue;
+    // A hook's reference has a namespace even if its kind is cluster-scoped.
+    const namespace = resource.namespaced ? hook.namespace : "";
+    located.push({ hook, ref: { group: resource.group, kind: hook.kind, namespace, name: hook.name } });
+  }
+  const refs = located.map(({ ref }) => ref);
+  const owned = await ownedClaims({ client }, refs, signal);
+  return new Map(
+    located.flatMap(({ hook, ref }) => {
+      const claims = owned.get(refKey(ref));
+      return claims === undefined ? [] : [[hook, claims] as const];
+    }),
+  );
+}
