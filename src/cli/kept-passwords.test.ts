@@ -301,6 +301,24 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     expect(await fields()).toEqual({ ...rotated, given: "a" });
   });
 
+  it("computes the hashes of a looked-up password again in an upgrade, but only after an edit or a rotation", async () => {
+    const hashes = `login: '{{ htpasswd "user" $p }}'\nhash: '{{ print $p .Values.v | sha256sum }}'`;
+    const template = LOOKED_UP + CLAIM + secret(`password: '{{ $p }}'\n${hashes}`);
+    const { apply, fields, must, patch } = await installed(db(template));
+    const { login, password } = await fields();
+    await apply(db(template, "two"));
+    expect(await fields()).toEqual({ login, password, hash: sha256(`${password}two`) });
+    await must("rollback db", "apply DIR");
+    expect(await fields()).toEqual({ login, password, hash: sha256(`${password}one`) });
+    await patch({ password: "rotated-by-hand" });
+    await must("resume db", "apply DIR");
+
+    await apply(db(template, "three"));
+
+    const after = await fields();
+    expect([after.hash, after.login === login]).toEqual([sha256("rotated-by-handthree"), false]);
+  });
+
   it("is rolled back with its current passwords although Helm is missing", async () => {
     const template = LOOKED_UP + CLAIM + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key");
     const { apply, fields, must, patch, data } = await installed(db(template));
@@ -367,6 +385,41 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     expect((await fields()).url).toBe("db://user:rotated-by-hand@host/three");
   });
 
+  it.each(["rollback", "resume"])(
+    "keeps an edited Secret in a %s between versions without a record",
+    async (action) => {
+      const template = LOOKED_UP + WITH_URL + STORE;
+      const { apply, fields, client, patch, must, run, data } = await installed(db(template));
+      await apply(db(template, "two"));
+      if (action === "resume") await must("rollback db", "apply DIR");
+      await createClaimOfStore(client);
+
+      await patch({ password: "rotated-by-hand" });
+      await must(`${action} db`);
+      await run("apply DIR");
+
+      expect(await data("app")).toEqual({ v: action === "resume" ? "two" : "one" });
+      expect((await fields()).password).toBe("rotated-by-hand");
+      if (action === "rollback") await must("resume db");
+      await must("apply DIR");
+      expect((await fields()).url).toBe("db://user:rotated-by-hand@host/two");
+    },
+  );
+
+  it("is also one that mounts a claim of someone else", async () => {
+    const volumes = [{ name: "data", persistentVolumeClaim: { readOnly: false, claimName: "existing" } }];
+    const spec = { containers: [{ name: "db", image: "example.test/db" }], volumes };
+    const template = RANDOM + WITH_URL + object("PodTemplate", "db", `template: ${JSON.stringify({ spec })}`);
+    const { apply, fields, root, run } = await installed(db(template));
+    const { password } = await fields();
+
+    await apply(db(template, "two"));
+    rmSync(join(root, "db"), { recursive: true });
+    await run("apply DIR --yes");
+
+    expect(await fields()).toEqual({ password, url: `db://user:${password}@host/two` });
+  });
+
   it("is also one whose custom resource owns a claim", async () => {
     const template = LOOKED_UP + WITH_URL + secret("key: '{{ randAlphaNum 24 }}'", "key") + STORE;
     const { apply, fields, client, patch, must, root, run } = await installed(db(template));
@@ -380,6 +433,71 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     await run("apply DIR --yes");
 
     expect([(await fields()).url, await fields("key")]).toEqual(["db://user:rotated-by-hand@host/two", key]);
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a hook with data", { timeout: 60_000 }, () => {
+  const HOOK = "helm.sh/hook: 'post-install,post-upgrade'";
+  const claimWith = (annotations: string): string => CLAIM.replace("annotations: {}", `annotations: {${annotations}}`);
+  const uidAt = async (client: Cluster["client"], path: string): Promise<string | undefined> =>
+    JSON.parse((await client.raw("GET", path)).body).metadata.uid;
+  const CLAIM_PATH = "/api/v1/namespaces/default/persistentvolumeclaims/data";
+  const SCRATCH = claimWith(`${HOOK}, helm.sh/hook-delete-policy: hook-succeeded`);
+
+  it.each([
+    { name: "was a hook before", before: claimWith(HOOK), after: claimWith(HOOK) },
+    { name: "becomes a hook", before: CLAIM, after: claimWith(HOOK) },
+    { name: "becomes a hook that is deleted after it has run", before: CLAIM, after: SCRATCH },
+  ])("keeps a claim that $name", async ({ before, after }) => {
+    const { apply, client } = await installed(db(before));
+    const uid = await uidAt(client, CLAIM_PATH);
+
+    await apply(db(after, "two"));
+
+    const { metadata } = JSON.parse((await client.raw("GET", CLAIM_PATH)).body);
+    expect([uid?.length, metadata.uid, metadata.deletionTimestamp]).toEqual([36, uid, undefined]);
+  });
+
+  it("deletes a claim that the same run has created, if its policy says so", async () => {
+    const { apply, client } = await installed(db(""));
+    const metadata = async () => JSON.parse((await client.raw("GET", CLAIM_PATH)).body).metadata;
+
+    const applied = apply(db(SCRATCH, "two"));
+
+    await expect.poll(metadata, { timeout: 30_000 }).toHaveProperty("deletionTimestamp");
+    // No controller removes the claim's protection here.
+    const headers = { "content-type": "application/merge-patch+json" };
+    await client.raw("PATCH", CLAIM_PATH, { body: '{"metadata":{"finalizers":null}}', headers });
+    await applied;
+  });
+
+  it("fails instead of replacing a claim whose immutable field has changed", async () => {
+    const { write, run } = await installed(db(claimWith(HOOK)));
+
+    write(db(claimWith(HOOK).replace("ReadWriteOnce", "ReadWriteMany"), "two"));
+    const { code, out, err } = await run("apply DIR");
+
+    expect([code, out + err]).toEqual([1, expect.stringContaining("that would delete data")]);
+  });
+
+  it.each(["two", "one"])("keeps an owner of claims and its password up to the uninstall of version %s", async (v) => {
+    const store = STORE.replace("{name: db}", `{name: db, annotations: {${HOOK}} }`);
+    const template = secret("password: '{{ randAlphaNum 24 }}'") + store;
+    const { apply, client, fields, root, run, data } = await installed(db(template));
+    const state = async () => [
+      await uidAt(client, "/apis/example.test/v1/namespaces/default/stores/db"),
+      await fields(),
+    ];
+    await createClaimOfStore(client);
+    const before = await state();
+    expect((await run("rbac DIR --prune-list core/v1/ConfigMap")).out).toContain("persistentvolumeclaims");
+
+    await apply(db(template, v));
+    expect(await state()).toEqual(before);
+    rmSync(join(root, "db"), { recursive: true });
+    await run("apply DIR --yes");
+
+    expect([await state(), await data("app")]).toEqual([before, undefined]);
   });
 });
 

@@ -22,7 +22,7 @@ import {
   withDropped,
 } from "../../render/index.ts";
 import { currentPasswords } from "../cycle/current-passwords.ts";
-import { activeOf } from "../decide/index.ts";
+import { type Addon, activeOf } from "../decide/index.ts";
 import type { Renders } from "../take-over/candidate.ts";
 import { locateHook, mapInParallel } from "../take-over/managers.ts";
 import { declaresData, ownsData } from "./passwords.ts";
@@ -77,7 +77,7 @@ export async function withKeptPasswords(render: Render, renders: Renders, change
   const kept = keptPasswords(fresh, shapes, (id) => earlierOf(renamed.moved.get(id) ?? id, fresh[id]?.isLookedUp));
   const replaces = isRefresh(change) && undone === undefined;
   if (!replaces) rejectObstacles([...kept.obstacles, ...renamed.obstacles], change);
-  const to = replaces ? lookedUpOf(kept.passwords) : kept.passwords;
+  const to = replaces ? lookedUpOf(kept.passwords) : withSaltedHashes(kept.passwords, shapes, addon);
   const replaced = replaces ? { ...current, ...kept.passwords } : stillReplaced(undone, change);
   const own = withPasswords(render, fresh, to);
   const changed = {
@@ -101,6 +101,24 @@ function hasGeneratedSecret({ addon }: Change): boolean {
 
 function lookedUpOf(passwords: Passwords): Passwords {
   return Object.fromEntries(Object.entries(passwords).filter(([, { isLookedUp }]) => isLookedUp));
+}
+
+/** The salted hash of a looked-up field differs in each render. It stays unless that field or its other input has changed. */
+function withSaltedHashes(passwords: Passwords, shapes: Shapes, addon: Addon): Passwords {
+  const rendered = lastRender(addon)?.details?.passwords ?? {};
+  const isRotated = Object.entries(lookedUpOf(passwords)).some(
+    ([id, { parts }]) => parts[0]?.value !== rendered[id]?.parts[0]?.value,
+  );
+  if (isRotated) return passwords;
+  const entries = Object.entries(passwords).map(([id, password]) => {
+    const parts = password.parts.map((part, at) => {
+      const earlier = rendered[id]?.parts.find(({ recipe }) => recipe === part.recipe);
+      const isSalted = part.isHashOfLookup === true && shapes.get(id)?.slots[at]?.isSalted === true;
+      return isSalted && earlier !== undefined ? { ...part, value: earlier.value } : part;
+    });
+    return [id, { ...password, parts }] as const;
+  });
+  return Object.fromEntries(entries);
 }
 
 /** Each later render carries what a refresh has replaced, until the next one. */

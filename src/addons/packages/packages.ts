@@ -231,7 +231,7 @@ export class Packages {
   passwordsOf(name: string): ReadonlySet<string> {
     const { view } = this.#ports;
     const addon = view.state.addons.get(name);
-    return addon === undefined ? new Set() : passwordsOf(addon, view.itemsOf(name));
+    return addon === undefined ? new Set() : passwordsOf(addon, view.itemsOf(name), view.bodies);
   }
 
   /** For a plan: the hook objects that the removal of a package may delete, each as `Secret db`. */

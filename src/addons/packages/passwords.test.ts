@@ -23,7 +23,8 @@ function keptAfter(before: Render, { remaining = [] as readonly object[], isExpi
   const history = [{ version: { render: 1, ...first } }, { version: { ...NO_VERSION, manifests: second.manifests } }];
   const addon = { renders: [{ id: 1, ...first }], history: history.slice(Number(isExpired)) } as unknown as Addon;
   const items = [...first.manifests.members].map(([key, member]) => [key, { member, removal: {} }]);
-  return [...passwordsOf(addon, items as never)];
+  const bodies = { get: ({ digest }: { digest: string }) => before.objects.find((each) => each.digest === digest) };
+  return [...passwordsOf(addon, items as never, bodies as never)];
 }
 
 describe("the passwords of a chart", () => {
@@ -48,6 +49,13 @@ describe("the passwords of a chart", () => {
 
     expect(keptAfter(withClaim, { remaining: [CLAIM] })).toHaveLength(2);
     expect(keptAfter({ ...withClaim, passwords }, { remaining: [CLAIM] })).toEqual(["Secret/db/password"]);
+  });
+
+  it("stay if a version without a record of them mounts a claim", () => {
+    const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "existing" } }];
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "db" }, spec: { volumes } };
+
+    expect(keptAfter(render(secret("password"), pod))).toEqual(["Secret/db/password"]);
   });
 
   it("stay when their version has expired", () => {

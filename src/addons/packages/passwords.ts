@@ -1,31 +1,47 @@
 // Tells whether a package has data, and which of its Secrets must stay for that. Volumes survive an uninstall, an upgrade or a
 // rollback, and their data is useless without the password.
 import { ownedClaims } from "../../engine/index.ts";
-import type { Render } from "../../history/index.ts";
+import type { HookRef, Render } from "../../history/index.ts";
 import type { ManifestObject } from "../../manifest/index.ts";
 import { groupVersionKindOf, isCustomResource, parseRefKey } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import { type Addon, activeOf, type Item, renderOf } from "../decide/index.ts";
+import { type Addon, activeOf, type Item, isInstalled, renderOf } from "../decide/index.ts";
+import { claimsOfHooks } from "../hooks/owned-data.ts";
+import type { Bodies } from "../store/bodies.ts";
 import { isVolume, storesVolumes } from "../store/rendered.ts";
-import { activeRender, lastRender } from "./stored-render.ts";
+import { activeRender, cachedRender, lastRender } from "./stored-render.ts";
 
 const CLAIM_TEMPLATE = /(?<!"ephemeral":\{)"volumeClaimTemplates?":\[?\{"/;
+/** A chart with a value such as `existingClaim` keeps its data in a claim that it does not declare. */
+const MOUNTED_CLAIM = /"persistentVolumeClaim":\{[^{}]*"claimName":"[^"]/;
 
-/** Whether a render declares a claim or a claim template, also in a hook or a custom resource. Pure. */
+/** Whether a render declares or mounts a claim, or has a claim template, also in a hook or a custom resource. Pure. */
 export function declaresData({ objects, hooks }: Pick<Render, "objects" | "hooks">): boolean {
   const hasTemplate = (object: ManifestObject): boolean =>
     isCustomResource(groupVersionKindOf(object)) && CLAIM_TEMPLATE.test(object.body);
-  return [...objects, ...hooks].some((object) => isVolume(object) || hasTemplate(object));
+  return [...objects, ...hooks].some(
+    (object) => isVolume(object) || hasTemplate(object) || MOUNTED_CLAIM.test(object.body),
+  );
 }
 
-/** Whether the version that ran last has a volume, or one of its objects owns a claim. In doubt it does. */
+/** Whether the version that ran last has a volume, or one of its objects or hooks owns a claim. In doubt it does. */
 export async function ownsData(addon: Addon, { client, signal }: Term): Promise<boolean> {
   const render = lastRender(addon);
   if (render === undefined || storesVolumes(render)) return render !== undefined;
   const owners = [...render.manifests.members].flatMap(([key, { role }]) =>
     role === "workload" || isCustomResource(parseRefKey(key)) ? parseRefKey(key) : [],
   );
-  return owners.length > 0 && (await ownedClaims({ client }, owners, signal)).size > 0;
+  if ((await ownedClaims({ client }, owners, signal)).size > 0) return true;
+  return (await claimsOfHooks(addon.hookObjects?.filter(canOwnClaims) ?? [], { client, signal })).size > 0;
+}
+
+function canOwnClaims(hook: Pick<HookRef, "apiVersion" | "kind">): boolean {
+  return hook.kind === "StatefulSet" || isCustomResource(groupVersionKindOf(hook));
+}
+
+/** For a render without a record of its passwords. The prune rules read no claims of hooks, so a hook may own some. */
+function mayHaveData(render: Render | undefined): boolean {
+  return render !== undefined && (declaresData(render) || render.hooks.some(canOwnClaims));
 }
 
 /** Whether a package has data, and a chart that may generate passwords. */
@@ -39,7 +55,11 @@ export async function hasPasswordsForData(addon: Addon, term: Term): Promise<boo
  * The keys of the generated Secrets that a package with data has removed. A Secret without a password, such as a certificate,
  * stays only with a volume that was removed too. Any stays if its last version has expired. Pure.
  */
-export function passwordsOf(addon: Addon, items: readonly (readonly [key: string, item: Item])[]): ReadonlySet<string> {
+export function passwordsOf(
+  addon: Addon,
+  items: readonly (readonly [key: string, item: Item])[],
+  bodies: Pick<Bodies, "get">,
+): ReadonlySet<string> {
   const active = activeOf(addon).manifests.members;
   const isNeeded = (key: string): boolean => {
     const last = addon.history.findLast(({ version }) => version.manifests.members.has(key));
@@ -47,7 +67,8 @@ export function passwordsOf(addon: Addon, items: readonly (readonly [key: string
     if (render === undefined || render.details?.volumes?.some((volume) => !active.has(volume)) === true) return true;
     const passwords = render.details?.passwords;
     if (passwords !== undefined) return Object.keys(passwords).some((id) => id.startsWith(`${key} `));
-    return storesVolumes(render) || activeRender(addon)?.details?.passwords !== undefined;
+    if (storesVolumes(render) || activeRender(addon)?.details?.passwords !== undefined) return true;
+    return !isInstalled(activeOf(addon)) && mayHaveData(cachedRender(render, bodies));
   };
   const secrets = items.filter(
     ([key, { removal, member }]) => removal !== undefined && member?.isGenerated === true && isSecretKey(key),

@@ -3,7 +3,7 @@
 
 import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import { identityOf } from "../../manifest/index.ts";
-import { isCustomResource, isSecret, parseRefKey } from "../../object/index.ts";
+import { type FieldPath, isCustomResource, isSecret, managersOf, parseRefKey } from "../../object/index.ts";
 import { describeField, exchanged, fieldsOf, type Passwords, passwordsIn, textsOf } from "../../render/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import { currentPasswords, withPasswords } from "../cycle/current-passwords.ts";
@@ -15,7 +15,7 @@ import type { PackageFiles } from "./package-files.ts";
 import { isSecretKey, ownsData } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
 import type { ProgramRenders } from "./program-renders.ts";
-import { editAddon, logEvent, type StepContext, withEditedRender } from "./step.ts";
+import { editAddon, logEvent, managerOf, type StepContext, withEditedRender } from "./step.ts";
 import type { StepFailure } from "./steps.ts";
 import { activeRender, loadRender } from "./stored-render.ts";
 
@@ -25,8 +25,6 @@ const RETRY_MS = 2_000;
 export interface Guarded {
   /** Its resourceVersion, and the digest of its manifest, when they were last found to agree. */
   readonly checked: string | undefined;
-  /** It is not known yet whether the chart looks anything up. Only an edit is a reason to find out. */
-  readonly isUnknown: boolean;
 }
 
 interface FailedCheck {
@@ -41,11 +39,10 @@ interface FailedCheck {
 /** Whether the write of a manifest to a guarded Secret waits. */
 export function isGuarded(
   guard: Guarded | undefined,
-  live: { readonly resourceVersion: string; readonly applied: string | undefined } | undefined,
+  live: { readonly resourceVersion: string } | undefined,
   digest: string,
 ): boolean {
-  if (guard === undefined || live === undefined || guard.checked === `${live.resourceVersion} ${digest}`) return false;
-  return !guard.isUnknown || (live.applied ?? digest) === digest;
+  return guard !== undefined && live !== undefined && guard.checked !== `${live.resourceVersion} ${digest}`;
 }
 
 /** Checks the guarded Secrets that the engine wants to write. It runs beside a package's steps, so that no hook delays it. */
@@ -57,7 +54,7 @@ export class Rotations {
   readonly #running: Map<string, Promise<void>> = new Map();
   /** By key. */
   readonly #failed: Map<string, FailedCheck> = new Map();
-  readonly #secrets: WeakMap<Addon, readonly (readonly [key: string, isUnknown: boolean])[]> = new WeakMap();
+  readonly #secrets: WeakMap<Addon, readonly string[]> = new WeakMap();
 
   constructor(ports: PackagesPorts, files: PackageFiles, programs: () => Promise<ProgramRenders>) {
     this.#ports = ports;
@@ -72,7 +69,7 @@ export class Rotations {
       this.#secrets.set(addon, secrets);
       return secrets;
     });
-    return new Map(entries.map(([key, isUnknown]) => [key, { isUnknown, checked: this.#checked.get(key) }]));
+    return new Map(entries.map((key) => [key, { checked: this.#checked.get(key) }]));
   }
 
   /** A promise for each running check. None rejects. */
@@ -134,9 +131,15 @@ export class Rotations {
     const edited = (live === undefined ? [] : fieldsOf(desired.manifest, "", live)).filter(
       ({ id, text, isSecret }) => isSecret && text !== "" && text !== (declared.get(id) ?? text),
     );
-    if (edited.length > 0 && this.#passwordsOf(name) === undefined) await this.#learn(context);
+    // A field can also differ because another version has become active. Only a user's edit is a reason to probe the chart.
+    const managersAt = (path: FieldPath): readonly string[] => (live === undefined ? [] : managersOf(live, path));
+    const isByUser = ({ path }: { readonly path: FieldPath }): boolean =>
+      (seen.applied ?? desired.digest) === desired.digest || managersAt(path).some((each) => each !== managerOf(ports));
+    if (edited.some(isByUser) && this.#passwordsOf(name) === undefined) await this.#learn(context);
     const current = this.#passwordsOf(name) ?? {};
-    const rotated = edited.flatMap(({ id, text }) => {
+    const rotated = edited.flatMap(({ id, path, text }) => {
+      // A hash that Keelson has written itself gives way to that of a new render.
+      if (current[id]?.isLookedUp !== true && managersAt(path).includes(managerOf(ports))) return [];
       const password = rotatedPassword(current[id], declared.get(id) ?? "", text);
       return password === undefined ? [] : [[id, password] as const];
     });
@@ -200,18 +203,18 @@ function rotatedPassword(password: Password | undefined, declared: string, live:
   return value === "" || value === part.value ? undefined : { parts: [{ ...part, value }] };
 }
 
-function guardedSecrets(addon: Addon): readonly (readonly [key: string, isUnknown: boolean])[] {
+function guardedSecrets(addon: Addon): readonly string[] {
   const [render, members] = [activeRender(addon), [...activeOf(addon).manifests.members]];
   const secrets = members.flatMap(([key, { isGenerated }]) => (isGenerated === true && isSecretKey(key) ? key : []));
   const passwords = currentPasswords(addon);
   if (passwords !== undefined) {
     const fields = Object.entries(passwords).filter(([, password]) => isOfCluster(password));
-    return secrets.filter((key) => fields.some(([id]) => id.startsWith(`${key} `))).map((key) => [key, false]);
+    return secrets.filter((key) => fields.some(([id]) => id.startsWith(`${key} `)));
   }
   // A chart that calls `lookup` reads the cluster's APIs.
   if (render?.apis === undefined) return [];
   const mayHaveData = storesVolumes(render) || members.some(([key]) => isCustomResource(parseRefKey(key)));
-  return mayHaveData ? secrets.map((key) => [key, true]) : [];
+  return mayHaveData ? secrets : [];
 }
 
 /** Changes the active version in place, so that it also works while the package is paused, pinned or has an error. */

@@ -44,7 +44,7 @@ export const PACKAGE_RULES: readonly PackageRule[] = [
   {
     name: "package-data",
     doc: [
-      "It is a Secret with generated values, and was removed together with a volume claim of its chart, or with a StatefulSet that has claim templates. Or the last version that had it is no longer stored, so Keelson cannot tell.",
+      "It is a Secret with generated values of a [package with data](passwords.md). Or the last version that had it is no longer stored, so Keelson cannot tell.",
       "needs confirmation (leftover)",
     ],
     find: ({ ref, owner }, { packages }) =>

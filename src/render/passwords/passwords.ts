@@ -77,7 +77,12 @@ export function exchanged(
 
 function replacementsOf(from: readonly Part[], to: readonly Part[]): readonly Replacement[] {
   const others = counterparts(from, to) ?? [];
-  return from.flatMap(({ value }, at) => (others[at] === undefined ? [] : [[value, others[at].value] as const]));
+  return from.flatMap(({ value, recipe }, at) => {
+    const other = others[at];
+    // An upgrade computes such a hash again if its other input has changed, so it does not fit this version.
+    const isOfOtherInput = other?.isHashOfLookup === true && recipe !== undefined && other.recipe !== recipe;
+    return other === undefined || isOfOtherInput ? [] : [[value, other.value] as const];
+  });
 }
 
 /** `own`, and the passwords of the fields that only earlier versions had. A later version may bring those back. */
