@@ -1,4 +1,5 @@
 import { withTimeout } from "../../async/index.ts";
+import { UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
 import { describeRef } from "../../object/index.ts";
 import type { UpgradeTimes } from "../config-maps/saved-health.ts";
 import {
@@ -170,8 +171,8 @@ export class UpgradeFacts {
     if (this.#isResumed(addon)) return RESUMED;
     if (refusal !== undefined) return refusal;
     // The pause of a shared object is that of the add-on which keeps it.
-    const isPaused = ({ key, pausedUntil }: DesiredRow): boolean =>
-      pausedUntil !== undefined && view.state.inventory.get(key)?.addon === addon;
+    const isPaused = (row: DesiredRow): boolean =>
+      row.pausedUntil !== undefined && !isReadBeforeWrite(row) && view.state.inventory.get(row.key)?.addon === addon;
     if (situation.requests.pausedAddons.has(addon) || rows.some(isPaused)) return "it is paused";
     if (delayedIn(view, addon).length > 0) return "it waits for a dependency";
     const isUnsafe = origin !== undefined && isRefused(situation, origin, lastRevisionOf(origin));
@@ -242,4 +243,9 @@ export class UpgradeFacts {
     const content = this.lineageOf(addon)?.active.version.content;
     return content !== undefined && this.#ports.view.situation.requests.allowed.has(content);
   }
+}
+
+/** The writes of a Secret with looked-up fields are always held until it has been read. That is no pause. */
+function isReadBeforeWrite({ desired, pausedUntil }: DesiredRow): boolean {
+  return desired.ref.kind === "Secret" && pausedUntil === UNTIL_PACKAGE_PROCEEDS;
 }
