@@ -2,7 +2,7 @@ import type { EngineStatus } from "../../engine/index.ts";
 import { HeldChange, isData, type Kept } from "../../engine/index.ts";
 import { type Digest, digestOf, parseRefKey } from "../../object/index.ts";
 import type { Control } from "../config-maps/control.ts";
-import { shownFor, withDigests } from "./held-confirmation.ts";
+import { confirmationOf, listIdOf, shownFor, withDigests } from "./held-confirmation.ts";
 import { heldListing, within } from "./held-listing.ts";
 import type { HeldAddon, HeldChangeReport, HeldReport } from "./status-reports.ts";
 
@@ -93,8 +93,12 @@ export function reasonsShownBy(
   return reasons;
 }
 
-function listsWith(digests: readonly string[], kept: readonly Kept[]): readonly HeldList[] {
+/** The command stores a list's id with the reasons that it has shown. A digest from the status counts while they are the same. */
+function listsWith(given: readonly string[], kept: readonly Kept[]): readonly HeldList[] {
   const { listed } = heldListing(kept);
+  const digests = given
+    .filter((each) => listIdOf(each) === each || confirmationOf(heldReport(kept), each))
+    .map(listIdOf);
   return [...wholeLists(listed), ...addonLists(listed)].flatMap((list) =>
     list !== undefined && digests.includes(list.digest) ? list : [],
   );
