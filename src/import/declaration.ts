@@ -39,6 +39,8 @@ export interface Declaration {
   readonly hasOtherDefaults?: boolean;
   /** The values in the controller's own object. */
   readonly openValues: JsonObject;
+  /** Those of them that win over `valuesKeys`. Default: all. */
+  readonly winningValues?: JsonObject;
   readonly valuesKeys: readonly ValuesKey[];
   /** Texts from Secrets that were substituted into the controller's object. */
   readonly substituted: readonly string[];

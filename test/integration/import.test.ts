@@ -256,7 +256,7 @@ describeWithControlPlane("keelson import", (plane) => {
     expect(out).not.toContain("next upgrade");
     expect(out).toContain("its post-renderers' patches[1], images[1] match nothing");
     expect(out).toContain("it depends on flux/stays, which is no package");
-    expect(out).toMatch(/patch helmrelease app .*"suspend":true.*keelson apply.*delete helmrelease app /s);
+    expect(out).toMatch(/patch helmrelease app .*"suspend":true.*keelson apply.*remove these from Git.*flux\/app/s);
     // A further patch is applied, and those of the post-renderer are still not repeated.
     const further = {
       patch:
@@ -310,7 +310,9 @@ describeWithControlPlane("keelson import", (plane) => {
 
     const { code, out } = await run();
 
-    expect([code, leaks(), yaml("edge/values.yaml")]).toEqual([0, [], { a: 1, b: { c: true } }]);
+    expect([code, leaks(), yaml("edge/values.yaml")]).toEqual([0, [], { a: 1 }]);
+    // Only `set` wins over a later edit of the Secret.
+    expect(yaml("edge/keelson.yaml").spec.values).toEqual({ b: { c: true } });
     expect(out).toMatch(/rke2.server.manifests.*unmanaged=true.*keelson adopt.*keelson apply/s);
     expect(out).not.toContain("kubectl delete");
     await follow(out);

@@ -26,6 +26,7 @@ export async function k3sDeclaration(release: ReleaseName, cluster: ClusterObjec
     controller: { kind: "HelmChart", ...own },
     ...chartOf(object.spec),
     openValues: set.reduce<JsonObject>(withTarget, files.reduce(mergeValues)),
+    winningValues: set.reduce<JsonObject>(withTarget, {}),
     valuesKeys: secrets.flatMap((secret) =>
       listAt(secret, "keys").map((key) => ({
         kind: "Secret" as const,

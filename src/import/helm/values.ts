@@ -89,7 +89,8 @@ export async function splitValues(
   const own = leavesIn(withoutTargets(revision.config), []).filter(
     (leaf) => !isProvided(leaf) || (isOpen(leaf) && !isInSecret(leaf)),
   );
-  const overrides = (leaf: Leaf): boolean => isProvided(leaf) || (files.length > 0 && isOpen(leaf));
+  const wins = (leaf: Leaf): boolean => isOpen(leaf) && at(declared.winningValues ?? open, leaf) !== undefined;
+  const overrides = (leaf: Leaf): boolean => isProvided(leaf) || (files.length > 0 && wins(leaf));
   // A value that no open source explains came from a Secret, even if that Secret has since changed or been deleted.
   const isFromSecret = (leaf: Leaf): boolean =>
     declared.valuesKeys.some(({ kind }) => kind === "Secret") && !isOpen(leaf);
