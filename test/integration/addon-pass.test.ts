@@ -107,9 +107,10 @@ describeWithApiServer(
         expect(held.objects).toMatchObject([{ object: { kind: "StorageClass" }, confirmable: true, leftOver: true }]);
         expect(steps).toEqual([]);
       }
-      const perKind = { configmaps: 2, storageclasses: 2 };
-      expect(new Set(await lists(before))).toEqual(new Set(Object.keys(perKind)));
-      expect(await lists(before)).toHaveLength(4);
+      // The claims are read because a removed object may own one.
+      expect((await lists(before)).toSorted().join()).toBe(
+        "configmaps,configmaps,persistentvolumeclaims,storageclasses,storageclasses",
+      );
     });
 
     it("finds nothing to change if the server only stores the file's values in another form", async () => {

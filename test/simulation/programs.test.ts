@@ -63,8 +63,9 @@ describe.skipIf(!hasPrograms("helm", "kustomize", "sops", "age-keygen"))("the pr
       monitor: "Monitor",
       broken: { saysWhy: true },
     });
-    expect(real.effects).toContain("Secret/db-generated db updated  password #2");
-    expect(real.effects).not.toContain("Secret/db-kept db updated  password #2");
+    // The chart has a volume, so the upgrade keeps its passwords.
+    expect(String(real.effects)).toContain("password #1");
+    expect(String(real.effects)).not.toContain("password #2");
     expect(String(real.effects)).toContain(TOKEN);
     expect(real.rendered).toMatchObject([{ length: 22 }, { length: 4 }]);
     expect(await transcriptOn(new VirtualMachine())).toEqual(real);
