@@ -12,14 +12,14 @@ import { KINDS } from "./source.ts";
 const STORAGE = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 const CHECK_INTERVAL_MS = 60_000;
 
-const claim = (name: string, metadata: object) => ({
+export const claim = (name: string, metadata: object): object => ({
   apiVersion: "v1",
   kind: "PersistentVolumeClaim",
   metadata: { name, namespace: NAMESPACE, ...metadata },
   spec: STORAGE,
 });
 
-const isQuiet = async (simulation: Simulation): Promise<boolean> =>
+export const isQuiet = async (simulation: Simulation): Promise<boolean> =>
   isIdle(simulation) && !simulation.disturbed.isNodeDown && !(await simulation.disturbed.hasPendingPrunes());
 
 /** Makes an add-on's Deployment the owner of a claim, and removes the add-on. `n` chooses who sees the removal first. */

@@ -10,6 +10,7 @@ import { DISTURBANCES } from "./disturbances.ts";
 import { ENVIRONMENT_STEPS, useEnvironments } from "./environments.ts";
 import { FORMER_NAME_STEPS } from "./former-names.ts";
 import { HOOK_OBJECT_STEPS } from "./hook-objects.ts";
+import { INHERITED_HOLD_STEPS } from "./inherited-holds.ts";
 import { INTERRUPTED_STEPS } from "./interrupted-upgrades.ts";
 import { KEPT_PASSWORD_STEPS } from "./kept-passwords.ts";
 import { LAGGING_COMMAND_STEPS } from "./lagging-commands.ts";
@@ -64,8 +65,13 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...KEPT_PASSWORD_STEPS,
 };
 
-/** All kinds of steps, including those that need `History.hasEnvironments` or `History.baseline`. */
-export const ALL_STEPS: Readonly<Record<string, StepKind>> = { ...STEPS, ...ENVIRONMENT_STEPS, ...BASELINE_STEPS };
+/** All kinds of steps, including those that need `History.hasEnvironments` or `History.baseline`, or are never drawn. */
+export const ALL_STEPS: Readonly<Record<string, StepKind>> = {
+  ...STEPS,
+  ...ENVIRONMENT_STEPS,
+  ...BASELINE_STEPS,
+  ...INHERITED_HOLD_STEPS,
+};
 
 export interface Failure {
   readonly check: string;
