@@ -3,7 +3,17 @@ import { describePause } from "../../engine/index.ts";
 import { parseRefKey, refKey } from "../../object/index.ts";
 import type { Pause } from "../config-maps/control.ts";
 import type { SetView } from "../cycle/view.ts";
-import { entryAt, isRejected, type Member, memberOf, named, pinOf, wantedOf } from "../decide/index.ts";
+import {
+  type Addon,
+  entryAt,
+  isRejected,
+  type Member,
+  memberOf,
+  named,
+  pinOf,
+  type Version,
+  wantedOf,
+} from "../decide/index.ts";
 import type { StatusObject, WaitingObject, WaitingReport } from "./status-reports.ts";
 
 /** The maximum number of objects to list. The counts still include all objects. */
@@ -49,7 +59,7 @@ export function waitingReport(view: SetView, addons: Iterable<string>, revision:
       packages.push(subject.name);
       continue;
     }
-    for (const [key, member] of entryAt(subject.addon, revision)?.version.manifests.members ?? [])
+    for (const [key, member] of pinnedVersion(view, subject.addon, revision)?.manifests.members ?? [])
       before.set(key, member);
     for (const [key, member] of wanted.manifests.members) after.set(key, member);
   }
@@ -90,10 +100,17 @@ export function pausedEdits(view: SetView): readonly StatusObject[] {
 }
 
 /** The version that would become active if the add-on were not paused. */
-function intendedVersion({ state, situation }: SetView, name: string): ReturnType<typeof wantedOf> {
+function intendedVersion(view: SetView, name: string): Version | undefined {
+  const { state, situation } = view;
   const [subject, pin] = [named(state, name), pinOf(situation, name)];
   if (subject === undefined || (pin === undefined && isRejected(situation, subject))) return undefined;
-  return pin === undefined ? wantedOf(situation, subject) : entryAt(subject.addon, pin)?.version;
+  return pin === undefined ? wantedOf(situation, subject) : pinnedVersion(view, subject.addon, pin);
+}
+
+/** The version of a revision, with the passwords that a rollback keeps. */
+function pinnedVersion({ situation }: SetView, addon: Addon, revision: number): Version | undefined {
+  const stored = entryAt(addon, revision)?.version;
+  return stored && (situation.withPasswords?.(addon, stored, true) ?? stored);
 }
 
 function covers(
