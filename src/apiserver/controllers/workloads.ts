@@ -15,14 +15,21 @@ function condition(type: string, reason: string, now: string): JsonObject {
 
 const replicasOf = (object: JsonObject): number => numberAt(objectAt(object, "spec"), "replicas") ?? 1;
 
+/** No registry in the reserved domain `.invalid` exists, so users can try an image that cannot be pulled. */
+function hasInvalidImage(workload: JsonObject): boolean {
+  const pod = objectAt(objectAt(objectAt(workload, "spec"), "template"), "spec");
+  return objectsAt(pod, "containers").some(({ image }) => /^[^/]*\.invalid\//.test(String(image)));
+}
+
 const STATUS_OF: Readonly<Record<string, StatusOf>> = {
   "deployments.apps": (object, now) => {
-    const replicas = replicasOf(object);
+    const [replicas, isStuck] = [replicasOf(object), hasInvalidImage(object)];
     const conditions = [
       condition("Available", "MinimumReplicasAvailable", now),
-      condition("Progressing", "NewReplicaSetAvailable", now),
+      condition("Progressing", isStuck ? "ReplicaSetUpdated" : "NewReplicaSetAvailable", now),
     ];
-    return { replicas, updatedReplicas: replicas, readyReplicas: replicas, availableReplicas: replicas, conditions };
+    const ready = isStuck ? 0 : replicas;
+    return { replicas, updatedReplicas: replicas, readyReplicas: ready, availableReplicas: ready, conditions };
   },
   "replicasets.apps": (object) => {
     const replicas = replicasOf(object);

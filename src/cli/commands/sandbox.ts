@@ -24,7 +24,10 @@ export const sandboxCommand: Command = {
       value: "PATH",
       help: "kubeconfig to write once the API is ready; default: a temporary file",
     },
-    { name: "simulate-workloads", help: "Deployments, DaemonSets, StatefulSets, Jobs and Pods become ready" },
+    {
+      name: "simulate-workloads",
+      help: "Deployments, DaemonSets, StatefulSets, Jobs and Pods become ready, except a Deployment with an image from a registry *.invalid",
+    },
     {
       name: "simulate-sriov",
       value: "NODES",
