@@ -146,6 +146,7 @@ const ADDON = [
   "desired",
   "cycle",
   "health",
+  "check",
   // A package's steps call those of its hooks and of its take-over, which share its ports.
   "(packages|hooks|take-over)",
   "prune",

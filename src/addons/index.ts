@@ -21,6 +21,7 @@
  * This module does not parse files, choose credentials or serve HTTP.
  */
 
+export type { StepJudge } from "./check/index.ts";
 export * from "./config-maps/index.ts";
 export * from "./control/index.ts";
 export {

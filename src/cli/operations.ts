@@ -39,6 +39,7 @@ export {
   retry,
   rollback,
   showRevision,
+  skipCheck,
   status,
   sync,
   unpause,

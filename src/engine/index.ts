@@ -24,9 +24,9 @@
  */
 
 export { HeldChange, heldChangeOf, heldRecreationOf } from "./actions/held-change.ts";
-export { dropsStoredVersion, storageMigration } from "./actions/migrate-storage.ts";
-export { previewWrite } from "./actions/preview.ts";
-export { isRecreatable, mayRecreate } from "./actions/recreate.ts";
+export { type PreviewPorts, previewWrite } from "./actions/preview.ts";
+export { isRecreatable } from "./actions/recreate.ts";
+export { type Trial, tryAsNew, tryWrite } from "./actions/trial.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
@@ -50,7 +50,7 @@ export type { EngineListener, EngineOptions, EngineState, EngineStatus, PrunePol
 export { failureOrigin } from "./failure-origin.ts";
 export type { Failure } from "./failures.ts";
 export type { LiveRecord } from "./live/record.ts";
-export { takenAddress } from "./live/service-addresses.ts";
+export { serviceAddresses, takenAddress } from "./live/service-addresses.ts";
 export { describeConflict, type ManagerConflict } from "./manager-conflicts.ts";
 export { meteredListener } from "./metered-listener.ts";
 export type { EngineMetrics } from "./metric-values.ts";

@@ -44,7 +44,7 @@ export { type Confirmation, confirmationsOf, confirmPrune, unaskedDigest } from 
 export type * from "./control/reports.ts";
 export { requestResume, resume } from "./control/resume.ts";
 export { checkResume } from "./control/resume-check.ts";
-export { requestRetry, retry } from "./control/retry.ts";
+export { requestRetry, retry, skipCheck } from "./control/retry.ts";
 export { sync } from "./control/sync.ts";
 export { unpause } from "./control/unpause.ts";
 export { acceptStateLoss } from "./history/accept-loss.ts";

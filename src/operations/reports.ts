@@ -57,6 +57,8 @@ export interface StepReport extends Place {
   readonly adopts?: true;
   /** The API server's warnings in the dry run, for example about a deprecated API or field. */
   readonly warnings?: readonly string[];
+  /** Why the plan cannot tell whether the API server accepts the object. */
+  readonly unchecked?: string;
   /** The live object's uid. Absent if the step expects that the object does not exist. */
   readonly uid?: string;
   readonly resourceVersion?: string;

@@ -51,7 +51,12 @@ export function adoptionCases(plane: () => Plane, admin: () => Admin): void {
     onTestFinished(() => client.close());
     const [desired] = (await resolveDesired(input, client)).objects.values();
     if (desired === undefined) throw new TypeError("nothing is declared");
-    const context = { client, identity: addonIdentity(namesOf(set)), signal: new AbortController().signal, steps: [] };
+    const context = {
+      client,
+      identity: addonIdentity(namesOf(set)),
+      signal: new AbortController().signal,
+      judge: async () => ({ kind: "accepted" }) as const,
+    };
     const { diff } = await diffOfStep(
       { kind: "create", key: desired.key, desired, reason: { kind: "missing" } },
       context,

@@ -33,6 +33,7 @@ export class Control implements core.Requests {
   refresh: Map<string, number> = new Map();
   adopted: Set<string> = new Set();
   confirmed: Set<string> = new Set();
+  unchecked: Map<string, string> = new Map();
 }
 
 /** One request to the API server, or the end of a Job. Writes of the state and deletions have preconditions. */
@@ -59,6 +60,10 @@ const WRITES: readonly Request["kind"][] = ["store", "report", "render", "start-
 /** The object whose address a manifest has, as a renamed Service has the cluster IP of the old one. */
 function addressOf(content: string | undefined): string | undefined {
   return content && /,address=([\w-]+)/.exec(content)?.[1];
+}
+
+function idOf({ version, isBeforeHooks }: core.Check): string {
+  return `${version.id} ${isBeforeHooks}`;
 }
 
 /** What the leader's timers say at one moment. */
@@ -91,6 +96,10 @@ export class Cluster {
   live: Map<string, Live> = new Map();
   /** A take-over runs like a hook, but is no Job of the chart. */
   jobs: Map<string, core.HookJob & { readonly isTakeOver?: boolean }> = new Map();
+  /** The result of each add-on's last check. Only the leader knows them. */
+  checks: Map<string, { readonly id: string; readonly rejections: readonly core.Rejection[] }> = new Map();
+  /** A policy denies the manifests that begin with `denied`. */
+  hasPolicy = false;
   apis = "old";
   limits: core.Situation["limits"] = LIMITS;
   /** By add-on, the revision whose Pods crash although they are ready. */
@@ -124,6 +133,7 @@ export class Cluster {
       nodes: new Map(this.nodes),
       live: new Map(this.live),
       jobs: new Map(this.jobs),
+      checks: new Map(this.checks),
       effects: [],
     });
   }
@@ -161,6 +171,10 @@ export class Cluster {
         stampOn: (key) => live.get(key)?.stamp,
         labelledAs: (name) => [...live].filter(([, { label }]) => label === name).map(([key]) => key),
         jobs: this.jobs,
+        rejectionsOf: (check) => {
+          const result = this.checks.get(check.addon);
+          return result?.id === idOf(check) ? result.rejections : undefined;
+        },
         healthOf: (name, revision) => this.#healthOf(name, revision, areOverdue),
       },
     };
@@ -200,7 +214,7 @@ export class Cluster {
   enabled(timers: Timers, names?: readonly string[]): Request[] {
     const situation = this.situation(timers);
     const requests: Request[] = [
-      ...core.tasksOf(situation).filter((task) => !this.isRefused(task)),
+      ...core.tasksOf(situation).filter((task) => !this.isRefused(task) && !this.isRepeated(task)),
       ...this.#objectRequests(situation),
       ...this.#reports(situation),
     ];
@@ -234,7 +248,27 @@ export class Cluster {
 
   /** The API server rejects an invalid manifest, and one that has the address of another object. */
   #accepts(content: string): boolean {
-    return !content.startsWith("invalid") && !this.live.has(addressOf(content) ?? "");
+    return this.#isValid(content) && !this.live.has(addressOf(content) ?? "");
+  }
+
+  #isValid(content: string): boolean {
+    return !content.startsWith("invalid") && !(this.hasPolicy && content.startsWith("denied"));
+  }
+
+  #rejectionsOf({ changed }: core.Check): core.Rejection[] {
+    return [...changed].flatMap(([key, { digest, file }]) =>
+      this.#isValid(digest) ? [] : { key, file, line: 1, message: digest, fields: [] },
+    );
+  }
+
+  /** Whether a check would have the result that it had last time. */
+  isRepeated(task: core.Task): boolean {
+    const result = this.checks.get(task.addon);
+    return (
+      task.kind === "check" &&
+      result?.id === idOf(task.check) &&
+      result.rejections.length === this.#rejectionsOf(task.check).length
+    );
   }
 
   /** Whether a render fails until a user runs `keelson adopt`. */
@@ -299,6 +333,9 @@ export class Cluster {
         return true;
       case "render":
         this.state = core.withRenders(this.situation(), this.rendered(request.request));
+        return true;
+      case "check":
+        this.checks.set(request.addon, { id: idOf(request.check), rejections: this.#rejectionsOf(request.check) });
         return true;
       case "report":
         this.nodes.set(request.node, request.entry);

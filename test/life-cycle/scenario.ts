@@ -2,6 +2,7 @@
 import * as core from "../../src/addons/decide/index.ts";
 import { converge } from "./outcomes.ts";
 import { CHANGE_SCENARIOS } from "./scenarios/changes.ts";
+import { CHECK_SCENARIOS } from "./scenarios/checks.ts";
 import { DELETION_SCENARIOS } from "./scenarios/deletions.ts";
 import { PACKAGE_SCENARIOS } from "./scenarios/packages.ts";
 import { ROLLBACK_SCENARIOS } from "./scenarios/rollbacks.ts";
@@ -19,6 +20,7 @@ export const SCENARIOS: Record<string, Scenario> = {
   ...SOURCE_SCENARIOS,
   ...DELETION_SCENARIOS,
   ...UNWRITABLE_SCENARIOS,
+  ...CHECK_SCENARIOS,
 };
 
 export function playScenario(world: World, kind: string = world.random.pick(Object.keys(SCENARIOS))): void {

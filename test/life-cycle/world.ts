@@ -104,7 +104,7 @@ export class World {
     if (isDone && (request.kind === "store" || request.kind === "render")) this.onStore?.(cluster.state);
   }
 
-  /** The core has no memory, so a failover only changes the leader's files. */
+  /** The core has no memory, so a failover only changes the leader's files, and ends its checks. */
   #failOver(request: Request, { late = 0 }: Weather): void {
     const { cluster, random } = this;
     if (
@@ -137,6 +137,7 @@ export class World {
     cluster.state = cluster.stored ?? cluster.state;
     cluster.stored = undefined;
     cluster.leader = node;
+    cluster.checks.clear();
     this.log?.(`  ${node} leads`);
   }
 

@@ -24,6 +24,7 @@ import { PROTECTION_STEPS } from "./protections.ts";
 import { answerQuestions } from "./questions.ts";
 import { QUICK_COMMAND_STEPS } from "./quick-commands.ts";
 import { RACE_STEPS } from "./races.ts";
+import { REFUSED_UPGRADE_STEPS } from "./refused-upgrades.ts";
 import { REPLACEMENTS } from "./replacements.ts";
 import { ROLLBACK_TRIPS } from "./rollback-trips.ts";
 import { ROUND_TRIPS } from "./round-trips.ts";
@@ -58,6 +59,7 @@ export const STEPS: Readonly<Record<string, StepKind>> = {
   ...QUICK_COMMAND_STEPS,
   ...LAGGING_COMMAND_STEPS,
   ...NEW_LEADER_STEPS,
+  ...REFUSED_UPGRADE_STEPS,
   ...INTERRUPTED_STEPS,
   ...SLOW_COPY_STEPS,
   ...SINGLE_EDIT_STEPS,

@@ -107,6 +107,7 @@ export function writePackageRequest(
     readonly addon: string;
     readonly release?: string | undefined;
     readonly undoes?: number | undefined;
+    readonly digest?: string | undefined;
   },
 ): Promise<void> {
   // Encode the name for a retry: the add-on may be a folder, and a folder's name is not a valid ConfigMap key.

@@ -103,6 +103,8 @@ export interface PackageRequests {
   readonly adopt?: { readonly at: number; readonly release: string };
   /** The time of the last `keelson adopt helm/NAME --ignore-manager`. It has an entry of its own, as it accepts no upgrade. */
   readonly ignoreManager?: number;
+  /** The version that the last `keelson retry --skip-check` has named. */
+  readonly skipCheck?: string;
 }
 
 /** Who wrote an entry, and when. `at` is 0 if the entry has no time. */
@@ -183,6 +185,8 @@ export function parseControl(stored: Pick<OwnConfigMap, "data" | "writers"> | un
     packages.set(addon, { ...packages.get(addon), adopt: { at, release } });
   for (const { addon, at } of readAll("ignoreManager.", v.object({ addon: v.string() })))
     packages.set(addon, { ...packages.get(addon), ignoreManager: at });
+  for (const { addon, digest } of readAll("skipCheck.", v.object({ addon: v.string(), digest: v.string() })))
+    packages.set(addon, { ...packages.get(addon), skipCheck: digest });
   for (const { addon, at } of readAll(CONTROL_KEYS.retry, v.object({ addon: v.string() })))
     packages.set(addon, { ...packages.get(addon), retry: at });
   return {
@@ -265,6 +269,7 @@ const WANTED: Readonly<Record<string, string>> = {
   retry: 'has no "addon"',
   adopt: 'has no "addon", or no "release"',
   ignoreManager: 'has no "addon"',
+  skipCheck: 'has no "addon", or no "digest"',
   suspended: NO_REVISION,
   rejected: 'has no "addon", or no list "rejected"',
   allowed: 'has no list "contents"',

@@ -91,7 +91,8 @@ function isRolledBack(situation: Situation, name: string): boolean {
   );
 }
 
-function declare(manifest: ManifestObject, restored?: Declared["restored"]): Declared {
+/** A manifest with its mode. */
+export function declare(manifest: ManifestObject, restored?: Declared["restored"]): Declared {
   const treatment = treatmentOfObject(manifest);
   return { manifest, mode: treatment.kind === "declared" ? treatment.mode : "Reconcile", restored };
 }

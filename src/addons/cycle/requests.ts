@@ -37,6 +37,11 @@ export function requestsOf(control: Control, now: number): Requests {
       control.pins?.find((pin) => pin.addon === addon && pin.rejected === undefined) ?? control.setPin,
     allowed: control.allowed ?? NONE,
     refresh: new Map(refreshes),
+    unchecked: new Map(
+      [...(control.packages ?? [])].flatMap(([name, { skipCheck }]) =>
+        skipCheck === undefined ? [] : [[name, skipCheck] as const],
+      ),
+    ),
     confirmed: NONE,
   };
 }

@@ -20,6 +20,7 @@ export interface Contributors {
   readonly feed: Pick<EngineFeed, "state" | "rowOf" | "keyOf">;
   readonly packages: Pick<ClusterView, "jobs" | "apis" | "hasOtherValues"> & {
     readonly offers: ReadonlyMap<string, PackageOffer>;
+    readonly checks: Pick<ClusterView, "rejectionsOf">;
     isComplete(name: string): boolean;
     isWrittenOrStuck(key: string): boolean;
   };
@@ -173,6 +174,7 @@ export class SituationBuilder {
         outcomeOf: (key) => removals.outcomeOf(key),
         healthOf: (name, revision) => health.healthOf(name, revision),
         failureOf: (name) => health.failureOf(name),
+        rejectionsOf: (check) => packages.checks.rejectionsOf(check),
       }),
       get jobs() {
         // Finding them takes a pass over all packages, and the core asks for each add-on.

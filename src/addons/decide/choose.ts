@@ -1,5 +1,6 @@
 // Chooses what happens next to one add-on. The first matching row decides.
 import { type Activation, activationOf } from "./activate.ts";
+import { type Check, checkDigestOf, checkOf, type Rejection } from "./check.ts";
 import { nextHook } from "./hooks.ts";
 import { hasAcceptedFiles } from "./lag.ts";
 import { someMember } from "./manifests.ts";
@@ -33,6 +34,7 @@ export interface Choice {
   readonly skipsHooksOf?: number | undefined;
   readonly render?: RenderRequest | undefined;
   readonly hook?: Hook | undefined;
+  readonly check?: Check | undefined;
 }
 
 /** A reason has the facts that its readers need. `explain` puts each one into words. */
@@ -59,6 +61,9 @@ export type Reason =
   | { readonly kind: "lagging" }
   | { readonly kind: "rendering" }
   | { readonly kind: "taking-over" }
+  | { readonly kind: "checking" }
+  /** `digest` names the version. */
+  | { readonly kind: "refused"; readonly rejections: readonly Rejection[]; readonly digest: string }
   | { readonly kind: "hooks" }
   | { readonly kind: "unmanaged" }
   | { readonly kind: "current" };
@@ -87,6 +92,7 @@ const PROGRESSING: readonly Row<Claim>[] = [
   inheriting,
   withoutHooks,
   afterRunningHook,
+  afterCheck,
   withPreHooks,
   afterFirstWrites,
   activating,
@@ -285,6 +291,16 @@ function withoutHooks(situation: Situation, claim: Claim): Choice | undefined {
 function afterRunningHook({ cluster }: Situation, { name, addon, version }: Claim): Choice | undefined {
   const isNew = version.render !== undefined && version.render === addon.next && !addon.settings.skipsHooks;
   return isNew && cluster.jobs.get(name)?.status === "running" ? { reason: { kind: "hooks" } } : undefined;
+}
+
+/** A refused version is checked again, because a policy or quota may change. */
+function afterCheck(situation: Situation, claim: Claim): Choice | undefined {
+  const check = checkOf(situation, claim);
+  if (check === undefined) return undefined;
+  const rejections = situation.cluster.rejectionsOf(check);
+  if (rejections === undefined) return { reason: { kind: "checking" }, check };
+  const digest = checkDigestOf(claim.version);
+  return rejections.length === 0 ? undefined : { reason: { kind: "refused", rejections, digest }, check };
 }
 
 function withPreHooks(situation: Situation, claim: Claim): Choice | undefined {

@@ -10,6 +10,7 @@
  */
 export { advance, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
+export { type Check, changedBy, type Rejection } from "./check.ts";
 export { type Choice, choose, type PinFacts, type Reason } from "./choose.ts";
 export { Draft } from "./draft.ts";
 export { skipHooks } from "./hooks.ts";

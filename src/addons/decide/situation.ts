@@ -1,5 +1,6 @@
 // The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
 import type { Digest, Uid } from "../../object/index.ts";
+import type { Check, Rejection } from "./check.ts";
 import type {
   Addon,
   AddonName,
@@ -50,6 +51,8 @@ export interface Requests {
   readonly allowed: ReadonlySet<Digest>;
   /** The time of each add-on's last `keelson refresh`. */
   readonly refresh: ReadonlyMap<AddonName, number>;
+  /** For each add-on, the `checkDigestOf` the version that a user has let through without its check. */
+  readonly unchecked: ReadonlyMap<AddonName, Digest>;
   /** See `confirmationOf`. */
   readonly confirmed: Pick<ReadonlySet<string>, "has">;
 }
@@ -99,6 +102,8 @@ export interface ClusterView {
   healthOf(name: AddonName, revision: number): "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
   /** Why that version has failed. */
   failureOf?(name: AddonName): Failure | undefined;
+  /** What this leader has found with the dry runs of a check. Undefined until it has made them. */
+  rejectionsOf(check: Check): readonly Rejection[] | undefined;
   /** The digest of the served APIs. */
   readonly apis: Digest;
 }

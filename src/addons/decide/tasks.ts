@@ -1,4 +1,5 @@
 // What the leader does about packages. All of it follows from the stored state, and is safe in any order.
+import type { Check } from "./check.ts";
 import { choose } from "./choose.ts";
 import { Draft } from "./draft.ts";
 import { isJobObsolete } from "./hooks.ts";
@@ -11,6 +12,7 @@ import { deleteHookOf } from "./uninstall.ts";
 /** Work on a package. Writes and deletions of objects are the engine's: see `verdictsOn`. */
 export type Task =
   | { readonly kind: "render"; readonly addon: AddonName; readonly request: RenderRequest }
+  | { readonly kind: "check"; readonly addon: AddonName; readonly check: Check }
   | { readonly kind: "start-hook"; readonly addon: AddonName; readonly hook: Hook }
   | { readonly kind: "delete-job"; readonly addon: AddonName };
 
@@ -25,8 +27,9 @@ export function tasksOf(
     if (isJobObsolete(situation, name)) return { kind: "delete-job", addon: name };
     const subject = named(situation.state, name);
     if (subject === undefined) return [];
-    const { render, hook = deleteHookOf(draft, subject) } = choose(situation, subject);
+    const { render, check, hook = deleteHookOf(draft, subject) } = choose(situation, subject);
     if (hook !== undefined) return { kind: "start-hook", addon: name, hook };
+    if (check !== undefined) return { kind: "check", addon: name, check };
     return render === undefined ? [] : { kind: "render", addon: name, request: render };
   });
 }

@@ -46,6 +46,11 @@ export function retry(addon: string): NextCommand {
   return { purpose: "To retry as it is", args: ["retry", addon] };
 }
 
+/** Lets one refused version through. */
+export function skipCheck(addon: string, digest: string): NextCommand {
+  return { purpose: "To apply it regardless", args: ["retry", addon, "--skip-check", digest] };
+}
+
 /** Shows the add-on that another one waits for. */
 export function seeWhy(addon: string): NextCommand {
   return { purpose: "To see why", args: ["status", addon] };

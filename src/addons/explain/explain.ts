@@ -1,14 +1,15 @@
 // The words for each reason. Pure.
-import { describeRef, parseRefKey } from "../../object/index.ts";
+import { abridged, describeRef, parseRefKey } from "../../object/index.ts";
 import { describeRollback } from "../config-maps/control.ts";
 import type { PinFacts, Reason } from "../decide/index.ts";
-import { checkFix, commandLine, resume, retry, seeVersions, seeWhy, unpause } from "./commands.ts";
+import { checkFix, commandLine, resume, retry, seeVersions, seeWhy, skipCheck, unpause } from "./commands.ts";
 import type { Explanation, Observation, Subject } from "./explanation.ts";
 
 type Cause = Reason | Observation;
 type Of<K extends Cause["kind"]> = Extract<Cause, { readonly kind: K }>;
 
 const CONTROL_ERROR = "A pin or control entry cannot be applied, so the active version stays";
+const SHOWN_REJECTIONS = 3;
 const OUTDATED_FILES = "This node has older files than the cluster";
 
 /** The type checker rejects a reason that has no row here. */
@@ -69,6 +70,8 @@ const EXPLANATIONS: { readonly [K in Cause["kind"]]: (reason: Of<K>, subject: Su
     detail: progress,
     clause: progress ?? "being taken over",
   }),
+  checking: () => ({ ...routine("rendering", "Its upgrade is being checked"), detail: "being checked" }),
+  refused,
   hooks: (_, { progress }) => ({
     ...routine("hooks", "Its hooks are running"),
     detail: progress ?? "waiting for its hooks",
@@ -148,6 +151,19 @@ function describePin(pin: PinFacts): string {
 
 function rolledBackTo(pin: PinFacts, which: string): string {
   return `rolled back to revision ${pin.revision}${which}: to end that, run ${commandLine(resume(pin))}`;
+}
+
+function refused({ rejections, digest }: Of<"refused">, { name }: Subject): Explanation {
+  const objects = rejections.map(
+    ({ key, file, line, message }) => `${file}:${line}: ${describeRef(parseRefKey(key))}: ${message}`,
+  );
+  return {
+    stage: "failed",
+    title: "The upgrade was refused",
+    detail: `the API server rejects the upgrade, so the active version stays: ${abridged(objects, SHOWN_REJECTIONS).join("; ")}`,
+    ends: "by-user",
+    next: [checkFix(name), skipCheck(name, digest)],
+  };
 }
 
 function dependency({ after }: Of<"dependency">): Explanation {

@@ -45,7 +45,7 @@ export interface PackagePlan {
    * the plan. An object has no such step if the package is paused, or if the object is not taken over yet.
    */
   readonly dropped?: readonly string[];
-  /** Set if the render or a hook has failed. The plan then lacks the changes that would follow. */
+  /** Set if the render, the check or a hook has failed. The plan then lacks the changes that would follow. */
   readonly failed?: true;
   /** Set if the add-on is paused: the plan runs only after the pause ends. */
   readonly paused?: true;
@@ -81,8 +81,11 @@ export function planOf(planned: Planned): PackagePlan | undefined {
     found === undefined ? pendingUninstall(planned, before, addon) : pendingChange(planned, before, addon);
   if (pending?.render.chart === undefined) return undefined;
   const { render, isUpgrade, done } = pending;
+  const isRefused = ports.view.choiceOf(name)?.reason.kind === "refused";
   const isSkipped =
-    addon.settings.skipsHooks || (found !== undefined && isUpgrade && addon.settings.mode === "EnsureExists");
+    isRefused ||
+    addon.settings.skipsHooks ||
+    (found !== undefined && isUpgrade && addon.settings.mode === "EnsureExists");
   const phases: readonly HookPhase[] = found === undefined ? ["pre-delete", "post-delete"] : ["pre", "post"];
   const owed =
     isSkipped || done === undefined
@@ -95,7 +98,7 @@ export function planOf(planned: Planned): PackagePlan | undefined {
     name,
     chart: pending.render.chart,
     ...(found === undefined ? { action: "uninstall", generated: [] } : changeOf(pending, hooks, { ...planned, found })),
-    ...((planned.hasFailed || isBackingOff) && { failed: true }),
+    ...((planned.hasFailed || isBackingOff || isRefused) && { failed: true }),
     ...(ports.engine.isAddonPaused(name) && { paused: true }),
     hooks: owed.flatMap(([event, count]) => hookNames(render, [event]).slice(count)),
   };

@@ -3,7 +3,7 @@
 import { UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
 import type { HookRun, Render } from "../../history/index.ts";
 import type { ManifestObject, Problem } from "../../manifest/index.ts";
-import { groupVersionKindOf, type ObjectRef } from "../../object/index.ts";
+import { groupVersionKindOf, haveSameItems, type ObjectRef } from "../../object/index.ts";
 import {
   chartOfPackage,
   type FoundPackage,
@@ -176,9 +176,10 @@ function problemsOf(facts: PackageFacts): readonly Problem[] {
 function progressOf(facts: PackageFacts): Progress {
   const { ports, name, addon, isBeingWritten } = facts;
   const fitting = fittingRender(facts);
-  const { stage } = explain(ports.view.choiceOf(name)?.reason ?? { kind: "current" }, { name });
+  const reason = ports.view.choiceOf(name)?.reason ?? { kind: "current" };
+  const { stage } = explain(reason, { name });
   const isActive = fitting !== undefined && fitting === activeRender(addon);
-  if (stage === "rolled-back" || stage === "waiting" || (stage === "paused" && !isActive))
+  if (stage === "rolled-back" || stage === "waiting" || reason.kind === "refused" || (stage === "paused" && !isActive))
     return { state: "progressing" };
   const override = fitting === undefined && !isPinned(facts) ? ports.invalidOverrideOf(name) : undefined;
   if (override !== undefined) return { state: "progressing", message: `waiting for a fix of ${override}` };
@@ -243,7 +244,7 @@ export function suspensionOf(facts: PackageFacts): Suspension | undefined {
   const until =
     isRefresh && isAboutToRender ? UNTIL_PACKAGE_PROCEEDS : isWell ? hookYieldsUntil(facts, addon) : undefined;
   // Drift is reverted while an upgrade is stuck, but not while a refresh is.
-  const isUnderWay = isWell && next !== undefined && (openAttempt(facts)?.failures ?? 0) === 0;
+  const isUnderWay = isWell && next !== undefined && reason !== "refused" && (openAttempt(facts)?.failures ?? 0) === 0;
   // The first version of a take-over is a copy of what runs. Unless its Secrets are applied, the upgrade cannot prune them.
   const isCopy = active?.details?.isFailedInstall !== undefined && addon.history.at(-1)?.wasApplied !== true;
   const keepsSecretEdits = isFollowed && (isRefresh || isAboutToRender || (isUnderWay && !isCopy));
@@ -263,7 +264,9 @@ function hookYieldsUntil({ ports, name }: PackageFacts, addon: Addon): number | 
   if (attempt.pod === "started") return UNTIL_PACKAGE_PROCEEDS;
   const now = ports.clock.now();
   if (attempt.status !== "running")
-    return ports.view.choiceOf(name)?.reason.kind === "hooks" ? UNTIL_PACKAGE_PROCEEDS : undefined;
+    return ["hooks", "checking"].includes(ports.view.choiceOf(name)?.reason.kind ?? "")
+      ? UNTIL_PACKAGE_PROCEEDS
+      : undefined;
   return now < attempt.startedAt + SLOW_HOOK_MS ? attempt.startedAt + SLOW_HOOK_MS : undefined;
 }
 
@@ -309,4 +312,10 @@ function namespaceWarnings({ addon, name, ports }: PackageFacts): readonly strin
       ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
       : `${lost.doubt}: restore the rest, or the next upgrade needs a confirmation`,
   ];
+}
+
+/** An unchanged view keeps its identity. */
+export function unlessEqual(view: PackageView, before: PackageView | undefined): PackageView {
+  const summary = (each: PackageView): string => JSON.stringify({ ...each, objects: [] });
+  return before && haveSameItems(before.objects, view.objects) && summary(before) === summary(view) ? before : view;
 }

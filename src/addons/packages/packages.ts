@@ -1,7 +1,8 @@
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
-import { type Digest, equalJson, haveSameItems } from "../../object/index.ts";
+import { type Digest, equalJson } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { FoundPackage } from "../../source/index.ts";
+import { Checks } from "../check/index.ts";
 import {
   type HookJob,
   hasAcceptedFiles,
@@ -24,13 +25,13 @@ import { hasOtherValues } from "./live-values.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { nameOf, type Offer, PackageFiles, type ResolvedPackage } from "./package-files.ts";
 import { droppedAfterPause, type PackagePlan, type Planned, planOf } from "./package-plan.ts";
-import { type PackageFacts, type Suspension, suspensionOf, viewOf } from "./package-view.ts";
+import { type PackageFacts, type Suspension, suspensionOf, unlessEqual, viewOf } from "./package-view.ts";
 import { passwordsOf } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { namespaceStep } from "./recreated-namespace.ts";
 import { RenderSteps } from "./render-steps.ts";
 import { Rotations } from "./rotations.ts";
-import type { Step } from "./step.ts";
+import { checkStep, type Step } from "./step.ts";
 import { Steps } from "./steps.ts";
 import { activeRender, lastRender, loadRender } from "./stored-render.ts";
 
@@ -52,6 +53,7 @@ export class Packages {
   /** The warnings about other managers, for plain add-ons too. */
   readonly managers: ManagerWarnings;
   readonly rotations: Rotations;
+  readonly checks: Checks;
   readonly #capabilities: CapabilityReader;
   readonly #ports: PackagesPorts;
   readonly #files: PackageFiles;
@@ -75,7 +77,8 @@ export class Packages {
     this.#capabilities = new CapabilityReader(ports.clock);
     this.#files = new PackageFiles(ports);
     this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
-    this.#renders = new RenderSteps(ports, this.#files, this.#capabilities);
+    this.checks = new Checks(ports);
+    this.#renders = new RenderSteps(ports, this.#files, this.#capabilities, this.checks);
     this.rotations = new Rotations(ports, this.#files, () => this.#renders.programs());
     this.managers = new ManagerWarnings(ports, () => this.#files.copies);
     this.#webhooks = new NewWebhooks(ports, this.#steps);
@@ -188,6 +191,7 @@ export class Packages {
       this.#files.settlesInMs,
       this.#steps.retriesInMs,
       this.rotations.againInMs,
+      this.checks.againInMs,
       this.managers.againInMs,
     ];
     return Math.max(1, Math.min(...times.filter((ms) => ms !== undefined)));
@@ -263,6 +267,8 @@ export class Packages {
   run(tasks: readonly Task[], term: Term): void {
     const { view, followsApis, isSinglePass } = this.#ports;
     this.#steps.review();
+    this.checks.isPlan = false;
+    this.checks.review(this.#steps.running);
     this.#isWaiting = false;
     this.managers.follow(term);
     this.rotations.follow(term);
@@ -283,12 +289,13 @@ export class Packages {
   /** For a plan: makes the renders that are due and adds them to the view's state. */
   async preview(term: Term): Promise<void> {
     const { view } = this.#ports;
-    this.#renders.isPlan = true;
+    [this.#renders.isPlan, this.checks.isPlan] = [true, true];
     const previewOne = async (subject: Named): Promise<void> => {
-      const render = view.choiceOf(subject.name)?.render;
+      const { render, check } = view.choiceOf(subject.name) ?? {};
       const step =
         (render && render.purpose !== "apis" ? this.#renders.stepFor(render) : undefined) ??
-        this.#renders.syncStep(subject);
+        this.#renders.syncStep(subject) ??
+        checkStep(this.checks, check);
       await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
     };
     this.rotations.follow(term);
@@ -317,14 +324,17 @@ export class Packages {
       this.#renders.previews.delete(name);
     const sync = hasAcceptedFiles(ports.view.situation) ? this.#renders.syncStep(subject) : undefined;
     const render = task?.kind === "render" ? this.#renders.stepFor(task.request) : undefined;
+    const check = task?.kind === "check" ? checkStep(this.checks, task.check) : undefined;
     let hook = task?.kind === "delete-job" && attempt !== undefined ? clearStep(attempt) : undefined;
     if (task?.kind === "start-hook") hook = startStep({ name, ports }, task.hook, this.#files.isBeingWritten(name));
     else if (attempt?.status === "running") hook = attemptStep({ name, ports }, attempt);
     const isHeld = ["paused", "pinned", "invalid-request"].includes(ports.view.choiceOf(name)?.reason.kind ?? "");
     this.#isWaiting ||= hook === undefined && !isHeld && (task?.kind === "start-hook" || attempt?.status === "running");
     const upkeep =
-      task === undefined || task.kind === "render" ? [namespaceStep(ports, subject), cleanupStep(ports, subject)] : [];
-    return [sync, hook, render, ...upkeep].filter((step) => step !== undefined);
+      task?.kind !== "start-hook" && task?.kind !== "delete-job"
+        ? [namespaceStep(ports, subject), cleanupStep(ports, subject)]
+        : [];
+    return [sync, hook, render, check, ...upkeep].filter((step) => step !== undefined);
   }
 
   /** Marks the generated fields of a stored render whose hooks have not ended, and loads what the plan compares it with. */
@@ -388,9 +398,4 @@ export class Packages {
     const files = [found?.kind === "valid" ? found.legacyInput : undefined, found?.input, found?.folder];
     return [...files, requests?.refresh, requests?.retry, requests?.adopt?.at, requests?.ignoreManager].join();
   }
-}
-
-function unlessEqual(view: PackageView, before: PackageView | undefined): PackageView {
-  const summary = (each: PackageView): string => JSON.stringify({ ...each, objects: [] });
-  return before && haveSameItems(before.objects, view.objects) && summary(before) === summary(view) ? before : view;
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../async/index.ts";
-import type { Engine } from "../../engine/index.ts";
+import type { Engine, SetIdentity } from "../../engine/index.ts";
 import type { KubeReader } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import type { RenderSettings } from "../../render/index.ts";
@@ -20,6 +20,7 @@ export interface PackagesPorts {
     "object" | "objects" | "desired" | "health" | "statusOfObject" | "isAddonPaused" | "sync"
   >;
   readonly client: KubeReader;
+  readonly identity: SetIdentity;
   readonly clock: Clock;
   readonly log: Logger;
   /** Ends all watches. */

@@ -4,8 +4,11 @@ import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { Render } from "../../history/index.ts";
 import { identityOf } from "../../manifest/index.ts";
 import { equalJson, haveSameItems } from "../../object/index.ts";
+import type { Checks } from "../check/index.ts";
 import {
+  choose,
   type Named,
+  named,
   type Rendered,
   type RenderRequest,
   renderOf,
@@ -42,10 +45,11 @@ export class RenderSteps {
   readonly #ports: PackagesPorts;
   readonly #files: PackageFiles;
   readonly #capabilities: CapabilityReader;
+  readonly #checks: Checks;
   #programs: Promise<ProgramRenders> | undefined;
 
-  constructor(ports: PackagesPorts, files: PackageFiles, capabilities: CapabilityReader) {
-    [this.#ports, this.#files, this.#capabilities] = [ports, files, capabilities];
+  constructor(ports: PackagesPorts, files: PackageFiles, capabilities: CapabilityReader, checks: Checks) {
+    [this.#ports, this.#files, this.#capabilities, this.#checks] = [ports, files, capabilities, checks];
   }
 
   /** Loads the renderer on demand, because a set without charts and kustomizations never needs it. */
@@ -96,7 +100,7 @@ export class RenderSteps {
     await rejectArgoHooks(change, outcomes);
     await checkAddedObjects(change, outcomes);
     if (this.isPlan) this.previews.set(name, { request, outcomes });
-    await store(change, outcomes);
+    await store(change, outcomes, this.#checks);
   }
 
   async #inheriting(
@@ -194,9 +198,16 @@ async function prepared(
   return { ...rendered, ...flags };
 }
 
-async function store(change: Change, outcomes: readonly Outcome[]): Promise<void> {
+/** With `checks`, it runs the check first, so that one update stores the render and activates it. */
+async function store(change: Change, outcomes: readonly Outcome[], checks?: Checks): Promise<void> {
   const { name, request, ports } = change;
   const results = await Promise.all(outcomes.map(async (each) => [request, await prepared(change, each)] as const));
+  if (checks !== undefined && ports.view.choiceOf(name) !== undefined) {
+    const situation = { ...ports.view.situation, state: withRenders(ports.view.situation, results) };
+    const subject = named(situation.state, name);
+    const check = subject && choose(situation, subject).check;
+    if (check !== undefined) await checks.run(check, change, situation);
+  }
   try {
     await ports.view.update((situation) => withRenders(situation, results));
   } catch (cause) {

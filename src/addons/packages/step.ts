@@ -1,6 +1,7 @@
 import type { Term } from "../../runtime/index.ts";
+import type { Checks } from "../check/index.ts";
 import { addonIdentity } from "../config-maps/identity.ts";
-import { type Addon, Draft, type Render, type RenderRequest } from "../decide/index.ts";
+import { type Addon, type Check, Draft, type Render, type RenderRequest } from "../decide/index.ts";
 import type { IdentifiedPackage } from "./inputs.ts";
 import type { PackagesPorts } from "./ports.ts";
 
@@ -21,7 +22,7 @@ export interface Change extends StepContext {
 /** One piece of work on a package. A package runs one at a time. */
 export interface Step {
   /** `apis` is a render for the cluster's APIs, and `upkeep` needs neither a change of the files nor a hook. */
-  readonly kind: "render" | "apis" | "hook" | "upkeep";
+  readonly kind: "render" | "apis" | "check" | "hook" | "upkeep";
   /** Identifies the work. A failure delays only the same work. */
   readonly id: string;
   readonly run: (context: StepContext) => Promise<void>;
@@ -66,4 +67,10 @@ export function logEvent(
   event: string,
 ): void {
   ports.log[level]("Package {package}: {event}", { package: name, event });
+}
+
+/** The step that runs a check. Undefined if its last result still counts. */
+export function checkStep(checks: Checks, check: Check | undefined): Step | undefined {
+  if (check === undefined || !checks.isDue(check)) return undefined;
+  return { kind: "check", id: `check ${check.version.id}`, run: (context) => checks.run(check, context) };
 }

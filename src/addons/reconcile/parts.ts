@@ -245,6 +245,7 @@ export class SetParts {
       stored: () => this.keeper.stored,
       engine: this.engine,
       names: this.names,
+      identity: this.identity,
       failures: this.health.failures,
       isSinglePass: mode !== "daemon",
       settleMs: prune.settleMs,

@@ -105,6 +105,7 @@ function asStored(state: State): ClusterView {
     stampOn: () => undefined,
     labelledAs: () => [],
     jobs: new Map(),
+    rejectionsOf: () => [],
     healthOf: () => "unknown",
     apis: "",
   };

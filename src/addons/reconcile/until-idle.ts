@@ -93,6 +93,7 @@ function isAboutToChange({ engine, health, packages, cycle }: SetParts, clock: C
     awaitsOwnCrd(engine.desired) ||
     health.isStabilizing ||
     packages.isRendering ||
+    packages.checks.againInMs !== undefined ||
     engine.plan().waiting.some(({ reason, untilMs }) => reason === undefined && untilMs < soon)
   );
 }

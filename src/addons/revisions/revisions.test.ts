@@ -55,10 +55,11 @@ function situationOf(
     limits: limitsOf(state, limit),
     merge: ({ manifests }) => manifests,
     requests: {
-      ...{ pins, setPin: control.setPin?.revision, refresh: nothing, adopted: nothing },
+      ...{ pins, setPin: control.setPin?.revision, refresh: nothing, unchecked: nothing, adopted: nothing },
       ...{ pausedAddons: none, pausedFiles: none, pausedObjects: none, invalid: none, allowed: none, confirmed: none },
     },
     cluster: {
+      rejectionsOf: () => [],
       ...{ uidOf: (key) => state.inventory.get(key) && key, matches: () => isApplied, isManaged: () => false },
       ...{
         hasOtherValues: () => false,

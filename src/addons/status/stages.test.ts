@@ -65,7 +65,7 @@ class World {
       pins: new Map(pins.map(({ addon = "", revision }) => [addon, revision])),
       pausedAddons: new Set(pauses.flatMap(({ target }) => (target.kind === "addon" ? target.addon : []))),
       ...{ pausedFiles: none, pausedObjects: none, invalid: none, allowed: none, confirmed: none },
-      ...{ refresh: new Map(), adopted: new Map() },
+      ...{ refresh: new Map(), unchecked: new Map(), adopted: new Map() },
     };
   }
 
@@ -75,6 +75,7 @@ class World {
       state: this.state,
       requests: this.requests,
       cluster: {
+        rejectionsOf: () => [],
         uidOf: () => live && "uid",
         isManaged: () => live !== undefined,
         matches: (_, { digest }) => digest === live && live !== this.bad.rejected,

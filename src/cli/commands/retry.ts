@@ -9,15 +9,25 @@ export const retryCommand: Command = {
   group: "act",
   summary: "run the failed step of an add-on again",
   description:
-    "Asks the leader, or the next keelson apply, to repeat the failed hook, render or write now instead of after its back-off. A hook runs again with the stored render: hooks that have succeeded are not repeated, and no generated value changes. It also restores a webhook that was lifted while its backend is down. If nothing has failed, nothing happens.",
+    "Asks the leader, or the next keelson apply, to repeat the failed hook, render, check or write now instead of after its back-off. A hook runs again with the stored render: hooks that have succeeded are not repeated, and no generated value changes. It also restores a webhook that was lifted while its backend is down. If nothing has failed, nothing happens.",
   operands: [{ name: "ADDON", help: "name of the add-on", required: true }],
-  options: [OUTPUT_OPTION],
+  options: [
+    {
+      name: "skip-check",
+      value: "DIGEST",
+      help: "apply this one refused version, although the API server rejects a part of it; status and plan print its digest",
+    },
+    OUTPUT_OPTION,
+  ],
   examples: [{ args: "retry database", does: "run its failed migration again" }],
   exitCodes: [{ code: EXIT.ok, meaning: "the request is stored for the leader" }],
   settings: "history",
   takesDirectory: false,
   async run({ operations, settings, io, host, options, operands: [text = ""] }) {
-    const report = await operations.retry(settings, text, io);
+    const digest = options.get("skip-check");
+    const report = await (digest === undefined
+      ? operations.retry(settings, text, io)
+      : operations.skipCheck(settings, { addon: text, digest }, io));
     const { printReport } = await import("../print/report.ts");
     const name = shellQuote(report.addon);
     const { pin } = report;
@@ -29,7 +39,9 @@ export const retryCommand: Command = {
     printReport(host, options, {
       report,
       print: () =>
-        `The daemon, or the next keelson apply, repeats the failed step of ${name}, if there is one.\n${pinned}`,
+        digest === undefined
+          ? `The daemon, or the next keelson apply, repeats the failed step of ${name}, if there is one.\n${pinned}`
+          : `The daemon, or the next keelson apply, applies that version of ${name} without its check. Any other is still checked.\n`,
     });
     return EXIT.ok;
   },

@@ -173,9 +173,25 @@ export function describeTotals({ steps, summary, packages = [] }: PlanReport): s
  * the objects that caused it.
  */
 export function printServerWarnings({ steps }: PlanReport, paint: Paint, isComplete = false): string {
+  return printByText(
+    steps.flatMap(({ object, warnings = [] }) => warnings.map((text) => [text, object] as const)),
+    paint.warned("Warnings from the API server:"),
+    isComplete,
+  );
+}
+
+/** Prints the objects for which the plan cannot tell whether the API server accepts them. */
+export function printUnchecked({ steps }: PlanReport, paint: Paint, isComplete = false): string {
+  return printByText(
+    steps.flatMap(({ object, unchecked }) => (unchecked === undefined ? [] : [[unchecked, object] as const])),
+    paint.strong("Not checked in full:"),
+    isComplete,
+  );
+}
+
+function printByText(notes: readonly (readonly [string, ObjectRef])[], title: string, isComplete: boolean): string {
   const objects = new Map<string, ObjectRef[]>();
-  for (const { object, warnings = [] } of steps) for (const text of warnings) append(objects, text, object);
+  for (const [text, object] of notes) append(objects, text, object);
   const lines = [...objects].flatMap(([text, refs]) => [`  ${text}`, ...listed(refs, "    ", isComplete)]);
-  if (lines.length === 0) return "";
-  return `${paint.warned("Warnings from the API server:")}\n${lines.map((line) => `${escapeControls(line)}\n`).join("")}`;
+  return lines.length === 0 ? "" : `${title}\n${lines.map((line) => `${escapeControls(line)}\n`).join("")}`;
 }

@@ -9,7 +9,7 @@ import { printHeld, printProblems } from "./held.ts";
 import { printPausedObjects, printPins } from "./hold.ts";
 import { printOmitted } from "./omitted.ts";
 import { append, groupsOf, type PlanGroup, type RepeatedChange, splitRepeated } from "./plan-groups.ts";
-import { describeTotals, printPlanSummary, printServerWarnings } from "./plan-summary.ts";
+import { describeTotals, printPlanSummary, printServerWarnings, printUnchecked } from "./plan-summary.ts";
 import type { Paint } from "./report.ts";
 
 const SIGN: Readonly<Record<StepAction, string>> = {
@@ -56,6 +56,7 @@ export function printPlanNotes(report: PlanReport, paint: Paint, isComplete = fa
       : "",
     printDaemon(report, paint),
     printServerWarnings(report, paint, isComplete),
+    printUnchecked(report, paint, isComplete),
     printWarnings(report, paint),
     printPausedObjects(report, paint),
     // Print file problems before the held prunes. A problem often causes a held prune, so the user must read it before

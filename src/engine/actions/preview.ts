@@ -21,6 +21,11 @@ import { rejectIfHeadless } from "./headless.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
+/** The dependencies of a dry run. */
+export interface PreviewPorts extends Pick<Cluster, "client" | "identity"> {
+  readonly onWarning?: ((text: string) => void) | undefined;
+}
+
 /** The object whose write {@link previewWrite} simulates. */
 export interface Previewed {
   readonly desired: DesiredObject;
@@ -34,7 +39,7 @@ export interface Previewed {
  * write would get.
  */
 export async function previewWrite(
-  cluster: Pick<Cluster, "client" | "identity"> & { readonly onWarning?: (text: string) => void },
+  cluster: PreviewPorts,
   { desired, resource, live }: Previewed,
   signal: AbortSignal,
 ): Promise<KubeObject> {
@@ -52,7 +57,11 @@ export async function previewWrite(
     return result.object;
   };
   const initial = initialTree(desired, identity);
-  if (live === undefined) return dryRun(initial ?? desiredTree(desired, identity));
+  if (live === undefined) {
+    const created = await dryRun(initial ?? desiredTree(desired, identity));
+    rejectIfHeadless(created, desired);
+    return created;
+  }
 
   const declared = desiredTree(desired, identity);
   const isFirst =

@@ -1,5 +1,5 @@
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
-import type { WriteResult } from "../../kube/index.ts";
+import type { ApiResource, WriteOptions, WriteResult } from "../../kube/index.ts";
 import {
   describeRef,
   fieldOf,
@@ -7,6 +7,7 @@ import {
   groupKindKey,
   isJsonObject,
   type KubeObject,
+  type ObjectRef,
 } from "../../object/index.ts";
 import type { ReadinessKind } from "../../readiness/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
@@ -53,12 +54,7 @@ export async function recreate(
   const { signal, tree } = work;
   const options = { fieldManager: identity.manager, signal } as const;
   const live = await client.get(resource, targetOf(ref), { signal });
-  const trial = bodyOf(withoutClaimsOf(live, tree), undefined);
-  await client.create(resource, targetOf(ref), trial, { ...options, dryRun: true }).catch((error: unknown) => {
-    // Ignore `AlreadyExists`. That error shows that the new object is valid, because the API server checks for a name
-    // conflict only after validation and admission.
-    if (!isKeelsonError(error, "AlreadyExists")) throw error;
-  });
+  await tryCreate(client, { resource, ref, live, tree }, options);
   const { uid, resourceVersion } = live.metadata;
   await client.delete(resource, targetOf(ref), {
     signal,
@@ -82,6 +78,26 @@ export async function recreate(
     }
     await clock.sleep(GONE_POLL_MS, signal);
   }
+}
+
+/** Dry-runs the creation of an object that may exist as `live`. */
+export async function tryCreate(
+  client: Cluster["client"],
+  object: {
+    readonly resource: ApiResource;
+    readonly ref: ObjectRef;
+    readonly live?: KubeObject | undefined;
+    readonly tree: KubeObject;
+  },
+  options: WriteOptions,
+): Promise<void> {
+  const { resource, ref, live, tree } = object;
+  const body = bodyOf(live === undefined ? tree : withoutClaimsOf(live, tree), undefined);
+  await client.create(resource, targetOf(ref), body, { ...options, dryRun: true }).catch((error: unknown) => {
+    // Ignore `AlreadyExists`. That error shows that the new object is valid, because the API server checks for a name
+    // conflict only after validation and admission.
+    if (!isKeelsonError(error, "AlreadyExists")) throw error;
+  });
 }
 
 /**

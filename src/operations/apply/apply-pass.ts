@@ -272,7 +272,7 @@ async function renderNow({ loop, parts }: OpenLoop, { ports: { client, clock }, 
  */
 function mayWait({ engine, packages, health, cycle }: OpenLoop["parts"], { waitMs }: ApplyPassOptions): boolean {
   const hasHooks = [...cycle.state.addons.keys()].some((name) =>
-    ["hooks", "taking-over"].includes(cycle.choiceOf(name)?.reason.kind ?? ""),
+    ["checking", "hooks", "taking-over"].includes(cycle.choiceOf(name)?.reason.kind ?? ""),
   );
   return waitMs !== undefined || packages.isBusy || hasHooks || (health.isUsed && engine.plan().steps.length > 0);
 }

@@ -94,7 +94,7 @@ function unfinishedAddons(parts: SetParts, awaitsReadiness: boolean): readonly P
     if (next !== undefined)
       return { ...place, message: withCommands(`add-on ${name} is not applied: ${reason}`, next) };
     const isPaused = kind === "paused" && awaitsReadiness && (isBehind === true || isWaiting === true);
-    const isUnderWay = error === undefined && (kind === "rendering" || kind === "hooks" || kind === "taking-over");
+    const isUnderWay = error === undefined && ["rendering", "checking", "hooks", "taking-over"].includes(kind ?? "");
     const message = packages.views.find((view) => view.name === name)?.message ?? reason;
     const subject = settings.folder === undefined ? `add-on ${name} is ` : "";
     return isPaused || isUnderWay ? { ...place, message: `${subject}still ${message}: run keelson apply again` } : [];

@@ -4,6 +4,7 @@ import {
   type HeldReport,
   heldReport,
   type ProblemReport,
+  type StepJudge,
   type SummaryReport,
 } from "../../addons/index.ts";
 import {
@@ -53,6 +54,9 @@ export interface PlanReportInput {
   readonly problems: readonly ProblemReport[];
   readonly omitted: readonly OmittedReport[];
   readonly identity: SetIdentity;
+  readonly judge: StepJudge;
+  /** The rejected objects of upgrades that are refused, and so have no steps. */
+  readonly rejections: readonly ProblemReport[];
   /** The add-on directory. Used to find the line number of a field that the API server rejects. */
   readonly root: string;
   /** Returns the plan as it is if the objects with these keys cannot be applied. Some deletions are then held. */
@@ -107,12 +111,13 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
   );
   if (refusals.size > 0 && plan.steps.some(({ kind }) => kind === "delete"))
     plan = (await input.replan?.(refusals)) ?? plan;
-  const judged = plan.steps.flatMap(({ key }) => byKey.get(key) ?? []);
+  const blocked = await Promise.all([...plan.blocked].map((each) => judgeBlocked(each, input)));
+  const judged = [...plan.steps.flatMap(({ key }) => byKey.get(key) ?? []), ...keptSteps(plan), ...blocked];
   const steps = judged.flatMap((each) => (each.kind === "step" ? [each.report] : []));
   const refused = judged.flatMap((each) => (each.kind === "refused" ? [each.problem] : []));
   const nothing = judged.length - steps.length - refused.length;
   const maskUpdates = judged.flatMap((each) => (each.kind === "nothing" && each.maskUpdate) || []);
-  steps.push(...keptSteps(plan, input.desired));
+  refused.push(...input.rejections);
   const summary = summaryOf(steps, { unchanged: plan.converged + nothing, refused: refused.length });
   const problems = [...input.problems, ...refused.sort(comparePlaces)];
   return {
@@ -145,13 +150,16 @@ function masked(judged: Judged, mask: SecretMask): Judged {
   if (judged.kind === "nothing") return judged;
   if (judged.kind === "refused")
     return { ...judged, problem: { ...judged.problem, message: mask.text(judged.problem.message) } };
-  const { reason, diff, warnings } = judged.report;
-  const more = warnings && { warnings: warnings.map((text) => mask.text(text)) };
+  const { reason, diff, warnings, unchecked } = judged.report;
+  const more = {
+    ...(warnings && { warnings: warnings.map((text) => mask.text(text)) }),
+    ...(unchecked && { unchecked: mask.text(unchecked) }),
+  };
   return { ...judged, report: { ...judged.report, reason: mask.text(reason), diff: mask.changes(diff), ...more } };
 }
 
 async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeObject) => void): Promise<Judged> {
-  const { client, identity, signal, plan } = input;
+  const { client, identity, signal } = input;
   const bare = bareStep(step);
   try {
     const held = await heldChangeOf(input, step, signal);
@@ -161,15 +169,15 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
       client,
       identity,
       signal,
-      steps: plan.steps,
+      judge: input.judge,
       onLive,
       onWarning: (text: string) => warnings.add(text),
     };
-    const { diff, takes, restarts, recreates, remark, isOnlyMasks } = await diffOfStep(step, context);
+    const { diff, takes, restarts, recreates, remark, isOnlyMasks, unchecked } = await diffOfStep(step, context);
     const loss = recreates && (await heldRecreationOf(input, step, signal));
     if (loss !== undefined) throw loss;
     if (isOnlyMasks && isMaskUpdate(step)) return { kind: "nothing", maskUpdate: bare };
-    if (isMereCheck(step) && diff.length === 0) return { kind: "nothing" };
+    if (isMereCheck(step) && diff.length === 0 && unchecked === undefined) return { kind: "nothing" };
     const reason = remark === undefined ? bare.reason : `${bare.reason}; ${remark}`;
     const isAdoption = step.reason.kind === "adopted" && diff.length === 0 && remark === undefined;
     const more = {
@@ -177,6 +185,7 @@ async function judge(step: Step, input: PlanReportInput, onLive: (object: KubeOb
       ...(restarts === undefined ? {} : { restarts }),
       ...(recreates === undefined ? {} : { recreates }),
       ...(warnings.size === 0 ? {} : { warnings: [...warnings] }),
+      ...(unchecked === undefined ? {} : { unchecked }),
       ...(isAdoption ? { adopts: true as const } : {}),
     };
     return { kind: "step", report: { ...bare, reason, diff: maskGenerated(step, diff), ...more } };
@@ -193,13 +202,13 @@ function judgeFailure(step: Step, error: unknown, input: PlanReportInput): Judge
       kind: "refused",
       problem: { ...step.desired.origin, message: error.message + outlookFor(step, input.plan) },
     };
-  if (isKeelsonError(error) && isRefusal(error) && "desired" in step) {
-    const place = placeOfError(input.root, failureOrigin(step.desired.manifest, error), error);
-    const message = `the API server rejects it: ${describeRef(bare.object)}: ${failureText(bare.object, error)}`;
-    return { kind: "refused", problem: { ...place, message } };
-  }
-  const reason = `${bare.reason}; the server-side dry run failed: ${messageOf(error)}`;
-  return { kind: "step", report: { ...bare, reason } };
+  if (isKeelsonError(error) && isRefusal(error) && "desired" in step) return refusedFor(step.desired, error, input);
+  return { kind: "step", report: { ...bare, unchecked: `its dry run got no answer: ${messageOf(error)}` } };
+}
+
+function refusedFor({ ref, manifest }: DesiredObject, error: KeelsonError, { root }: PlanReportInput): Judged {
+  const message = `the API server rejects it: ${describeRef(ref)}: ${failureText(ref, error)}`;
+  return { kind: "refused", problem: { ...placeOfError(root, failureOrigin(manifest, error), error), message } };
 }
 
 /** Completes the message about a held CRD change, if the plan may end the hold. */
@@ -211,7 +220,7 @@ function outlookFor(held: Step, { steps }: Plan): string {
 
 /** Whether an error persists until a user fixes the file, a permission or the namespace. */
 function isRefusal(error: KeelsonError): boolean {
-  return error.disposition === "user" || error.code === "NamespaceNotFound";
+  return error.disposition === "user" || ["NamespaceNotFound", "NotFound", "NoMatch"].includes(error.code);
 }
 
 /** The report of a step, without its diff. `plan` and `apply` both describe steps in this form. */
@@ -260,7 +269,7 @@ function actionOf(step: Step): StepAction {
   return step.kind === "relabel" ? "ensure" : step.kind;
 }
 
-function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
+function keptSteps(plan: Plan): readonly Judged[] {
   const kept = plan.kept.map(
     (each): StepReport => ({
       action: isHeld(each) ? "hold" : "keep",
@@ -270,15 +279,28 @@ function keptSteps(plan: Plan, desired: DesiredSet): readonly StepReport[] {
       uid: each.live.uid,
     }),
   );
-  const blocked = [...plan.blocked].map(([key, detail]): StepReport => {
-    const of = desired.objects.get(key);
-    const place = of === undefined ? {} : { ...of.origin, digest: plannedDigest(of) };
-    return { action: "wait", object: parseRefKey(key), reason: detail, diff: [], ...place };
-  });
   const waiting = plan.waiting.flatMap(({ live, reason }): readonly StepReport[] =>
     reason === undefined ? [] : [{ action: "wait", object: live.ref, reason, diff: [], uid: live.uid }],
   );
-  return [...kept, ...waiting, ...blocked];
+  return [...kept, ...waiting].map((report) => ({ kind: "step", report }));
+}
+
+/** An object that waits for its CRD has no dry run, but that CRD's schema may reject it. */
+async function judgeBlocked([key, reason]: readonly [string, string], input: PlanReportInput): Promise<Judged> {
+  const of = input.desired.objects.get(key);
+  const place = of === undefined ? {} : { ...of.origin, digest: plannedDigest(of) };
+  const report = { action: "wait", object: parseRefKey(key), reason, diff: [], ...place } as const;
+  if (of === undefined || of.resource !== undefined) return { kind: "step", report };
+  const verdict = await input.judge(of, { trial: undefined, readLive: async () => undefined });
+  // A kind that nothing adds is a problem of the source already.
+  if (verdict.kind === "rejected")
+    return verdict.error.code === "NoMatch" ? { kind: "step", report } : refusedFor(of, verdict.error, input);
+  const { warnings = [] } = verdict;
+  const more = {
+    ...(verdict.kind === "unchecked" && { unchecked: verdict.why }),
+    ...(warnings.length > 0 && { warnings }),
+  };
+  return { kind: "step", report: { ...report, ...more } };
 }
 
 function pausedReport(of: Pick<Plan, "paused">): Pick<PlanReport, "paused"> {

@@ -5,6 +5,7 @@ import {
   heldChangesOf,
   KUBE_SYSTEM,
   overridesReport,
+  type ProblemReport,
   pinsOf,
   problemReports,
   type UpgradeRules,
@@ -13,7 +14,8 @@ import {
 import type { ObjectRow } from "../../engine/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
-import { refKey } from "../../object/index.ts";
+import { describeRef, parseRefKey, refKey } from "../../object/index.ts";
+import { placeOfError } from "../offline/error-place.ts";
 import type { PlanReport } from "../reports.ts";
 import { removedAddons } from "../status/removed-addons.ts";
 import { planOfAddon } from "./addon-plan.ts";
@@ -80,6 +82,8 @@ export async function reportPlan(
     problems,
     omitted: omittedReport(addons),
     identity,
+    judge: parts.packages.checks.judgeOfSteps({ client, signal }),
+    rejections: rejectionsIn(parts, snapshot.root),
     root: snapshot.root,
     async replan(refusals) {
       parts.cycle.assumeRefusals(refusals);
@@ -115,6 +119,16 @@ export async function reportPlan(
     ...pinsOf(parts),
     ...(packages.length > 0 && { packages }),
   };
+}
+
+function rejectionsIn({ cycle }: OpenLoop["parts"], root: string): readonly ProblemReport[] {
+  return [...cycle.state.addons.keys()].flatMap((addon) => {
+    const reason = cycle.choiceOf(addon)?.reason;
+    return (reason?.kind === "refused" ? reason.rejections : []).map(({ key, file, line, message, fields }) => ({
+      ...placeOfError(root, { file, line }, { causes: fields.map((field) => ({ field })) }),
+      message: `the API server rejects it: ${describeRef(parseRefKey(key))}: ${message}`,
+    }));
+  });
 }
 
 /** The add-ons that must be ready before this object is installed or upgraded. */

@@ -65,13 +65,20 @@ function ofMaskedAddons({ cycle, keeper }: SetParts, steps: readonly StepReport[
 }
 
 function ofWaitingVersions(parts: SetParts): Warnings {
-  return unreportedIn(stagesOf(parts)).map(([addon, { title, detail = title, next }]) => ({
-    addon,
-    message: withCommands(
-      `it is not applied: ${detail}`,
-      next.filter(({ args }) => args[0] !== "plan"),
-    ),
-  }));
+  return unreportedIn(stagesOf(parts)).map(([addon, { title, detail = title, next }]) => {
+    // The plan lists the rejected objects as problems.
+    const isRefused = parts.cycle.choiceOf(addon)?.reason.kind === "refused";
+    const text = isRefused
+      ? "its upgrade would be refused: none of it is applied, and no hook runs"
+      : `it is not applied: ${detail}`;
+    return {
+      addon,
+      message: withCommands(
+        text,
+        next.filter(({ args }) => args[0] !== "plan"),
+      ),
+    };
+  });
 }
 
 function ofRejectedVersions({ cycle, keeper }: SetParts): Warnings {

@@ -1,5 +1,6 @@
 import { namesOf, type PinReport, pinReport, writePackageRequest } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
 import { type OperationIo, withClient } from "../../setup/index.ts";
 import {
   controlOf,
@@ -38,4 +39,24 @@ export async function requestRetry(ports: HistoryPorts, { by, now }: Request, te
   const pin = pins?.find((each) => each.addon === addon) ?? setPin;
   await writePackageRequest(client, names, { request: "retry", addon, by, at: isoOf(now), signal });
   return { addon, ...(pin && { pin: pinReport(pin) }) };
+}
+
+/** Lets the version with this digest through, although the API server rejects the dry run of one of its objects. */
+export function skipCheck(
+  settings: Settings,
+  { addon: text, digest }: { readonly addon: string; readonly digest: string },
+  io: OperationIo,
+): Promise<RetryReport> {
+  if (!/^v1:[0-9a-f]{32}$/.test(digest))
+    throw new KeelsonError(
+      "InvalidFlag",
+      `--skip-check: "${digest}" is no digest: copy the command from keelson status or keelson plan`,
+    );
+  return withClient(settings, io, async (client) => {
+    const ports = historyPorts(settings, client, io);
+    const [addon, { by, now }] = await Promise.all([knownAddon(ports, text), requestOf(client, io)]);
+    const request = { request: "skipCheck", addon, digest, by, at: isoOf(now), signal: io.signal } as const;
+    await writePackageRequest(client, namesOf(settings.set), request);
+    return { addon };
+  });
 }

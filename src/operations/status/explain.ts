@@ -164,8 +164,8 @@ async function stepOf(
   { opened, ports, signal }: Deciding,
 ): Promise<{ readonly decision: string; readonly diff: readonly FieldChange[] }> {
   const decision = `${step.kind === "relabel" ? "ensure" : step.kind}: ${describeReason(step.reason)}`;
-  const { steps } = opened.parts.engine.plan();
-  const context = { client: ports.client, identity: opened.parts.identity, signal, steps };
+  const term = { client: ports.client, signal };
+  const context = { ...term, identity: opened.parts.identity, judge: opened.parts.packages.checks.judgeOfSteps(term) };
   try {
     const { diff, remark, isOnlyMasks } = await diffOfStep(step, context);
     if (isOnlyMasks) return { decision: `${decision}; only the list of its masked fields changes`, diff };

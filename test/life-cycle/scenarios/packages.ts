@@ -193,7 +193,10 @@ export const PACKAGE_SCENARIOS: Record<string, Scenario> = {
     world.release({ ...stage.base, [stage.extra]: chart({ [deploy]: "2" }, { hooks: "none" }) });
     stage.runUntil(() => cluster.state.addons.get(stage.extra)?.next);
     const situation = cluster.situation();
-    const unwritten = { ...situation, cluster: { ...situation.cluster, awaitsWrite: (key: string) => key === cm } };
+    const unwritten = {
+      ...situation,
+      cluster: { ...situation.cluster, rejectionsOf: () => [], awaitsWrite: (key: string) => key === cm },
+    };
     const { activation } = core.choose(unwritten, core.named(cluster.state, stage.extra)!);
     stage.expect(activation === undefined, "it is activated");
     stage.settle();

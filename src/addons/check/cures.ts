@@ -1,0 +1,173 @@
+// Which other change may make the API server accept an object that it rejects now. In doubt a change counts, because the
+// check must not block a commit that would succeed. Pure.
+import { type DesiredObject, serviceAddresses, takenAddress } from "../../engine/index.ts";
+import type { KeelsonError } from "../../errors/index.ts";
+import { refusalOf } from "../../kube/index.ts";
+import { type ManifestObject, treeOf } from "../../manifest/index.ts";
+import { fieldOf, type GroupKind, groupKindKey, isWorkload, type ObjectRef, refKey } from "../../object/index.ts";
+import type { Judge } from "./judges.ts";
+import type { Supplier } from "./suppliers.ts";
+
+/** An object, with what else its version has. */
+export interface Subject {
+  readonly desired: DesiredObject;
+  readonly addon: string;
+  /** All manifests of its version. */
+  readonly siblings: readonly ManifestObject[];
+  readonly suppliers: readonly Supplier[];
+}
+
+interface Refused extends Subject {
+  readonly error: KeelsonError;
+  readonly judge: Judge;
+}
+
+type Cure = (supplier: Supplier, refused: Refused) => boolean;
+
+/** The groups that the API server itself serves. Others that end in `.k8s.io` come from CRDs. */
+const BUILT_IN =
+  /^(?:[^.]*|(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|settings|storage|storagemigration)\.k8s\.io)$/;
+const ADMISSION_GROUP = "admissionregistration.k8s.io";
+const RBAC_GROUP = "rbac.authorization.k8s.io";
+
+/** The first change that may cure an error. */
+export function cureOf(refused: Refused): Supplier | undefined {
+  const cures = curesOf(refused.error);
+  const isOther = ({ ref }: Supplier): boolean => !isSame(ref, refused.desired.ref);
+  return refused.suppliers.find((each) => isOther(each) && cures.some((cure) => cure(each, refused)));
+}
+
+function curesOf(error: KeelsonError): readonly Cure[] {
+  if (takenAddress(error.message) !== undefined) return [freesAddress];
+  switch (refusalOf(error)?.kind) {
+    case "rbac":
+      return [({ ref }) => ref.group === RBAC_GROUP];
+    case "quota":
+      return [isQuota, freesPorts, isNamespace];
+    case "policy":
+      return [isPolicy, isParameter, isNamespace, mutates];
+    case "webhook-denied":
+      return [isWebhook, isBackend, isRule, isRival, isNamed, isNamespace, mutates];
+    default:
+  }
+  if (error.code === "NamespaceNotFound") return [isNamespace];
+  if (error.code === "Forbidden" || error.code === "NotFound")
+    return [isNamed, isNamespace, isLimitRange, isClass, isQuota, mutates];
+  return isOnlyMissing(error) ? [mutates] : [isLimitRange];
+}
+
+/** Whether an error only names fields that are missing, which a mutating webhook may add. */
+export function isOnlyMissing({ causes }: KeelsonError): boolean {
+  return causes.length > 0 && causes.every(({ reason }) => reason === "FieldValueRequired");
+}
+
+/** Whether no CRD can add this kind. */
+export function isBuiltIn({ group }: GroupKind): boolean {
+  return BUILT_IN.test(group);
+}
+
+/** Whether a manifest is the CRD of a kind. */
+export function defines(manifest: ManifestObject | undefined, { group, kind }: GroupKind): manifest is ManifestObject {
+  if (manifest?.kind !== "CustomResourceDefinition" || !manifest.name.endsWith(`.${group}`)) return false;
+  const { spec } = treeOf(manifest);
+  return fieldOf(spec, "group") === group && fieldOf(fieldOf(spec, "names"), "kind") === kind;
+}
+
+/** Whether the version has something that may add a kind: an API server, a controller that may write CRDs, or its input. */
+export function mayAddKind({ desired: { ref }, addon, siblings, suppliers }: Subject): boolean {
+  const isInput = (each: Supplier): boolean =>
+    each.manifest !== undefined && each.addon === addon && !isBuiltIn(each.ref) && each.ref.group !== ref.group;
+  const isServer = ({ ref: { kind, name } }: Supplier): boolean =>
+    kind === "APIService" && name.endsWith(`.${ref.group}`);
+  const roles = new Set(siblings.flatMap(({ kind, name }) => (kind === "ClusterRole" ? name : [])));
+  const mayWriteCrds = (manifest: ManifestObject): boolean => {
+    if (manifest.kind === "ClusterRoleBinding") return !roles.has(String(fieldOf(treeOf(manifest).roleRef, "name")));
+    return manifest.kind === "ClusterRole" && [treeOf(manifest).rules].flat().some(writesCrds);
+  };
+  const runsAnew = suppliers.some((each) => each.addon === addon && isWorkload(each.ref));
+  return suppliers.some((each) => isInput(each) || isServer(each)) || (runsAnew && siblings.some(mayWriteCrds));
+}
+
+function writesCrds(rule: unknown): boolean {
+  const has = (field: string, ...values: readonly string[]): boolean =>
+    [fieldOf(rule, field)].flat().some((value) => ["*", ...values].includes(String(value)));
+  return has("resources", "customresourcedefinitions") && has("verbs", "create", "update", "patch");
+}
+
+/** A key of the state has a namespace even if its kind has none. */
+function isSame(a: ObjectRef, b: ObjectRef): boolean {
+  return refKey(b.namespace === "" ? { ...a, namespace: "" } : a) === refKey(b);
+}
+
+function isBeside({ ref }: Supplier, kind: string, { desired }: Refused): boolean {
+  return groupKindKey(ref) === kind && ref.namespace === desired.ref.namespace;
+}
+
+/** Its labels select policies, webhooks and the Pod Security level. */
+function isNamespace({ ref, manifest }: Supplier, { desired }: Refused): boolean {
+  return groupKindKey(ref) === "Namespace" && ref.name === desired.ref.namespace && manifest !== undefined;
+}
+
+function isQuota(supplier: Supplier, refused: Refused): boolean {
+  return isBeside(supplier, "ResourceQuota", refused) && refused.error.message.includes(supplier.ref.name);
+}
+
+/** A LimitRange judges and defaults only Pods and claims. */
+function isLimitRange(supplier: Supplier, refused: Refused): boolean {
+  return isBeside(supplier, "LimitRange", refused) && /^(?:Pod|PersistentVolumeClaim)$/.test(refused.desired.ref.kind);
+}
+
+function isClass({ ref }: Supplier): boolean {
+  return isBuiltIn(ref) && ref.kind.endsWith("Class");
+}
+
+function freesPorts(supplier: Supplier, refused: Refused): boolean {
+  const isForPorts = /services\.(?:nodeports|loadbalancers)/.test(refused.error.message);
+  return isForPorts && isBeside(supplier, "Service", refused) && !supplier.isNew;
+}
+
+function freesAddress({ ref, manifest, addresses }: Supplier, { error }: Refused): boolean {
+  const address = takenAddress(error.message)?.replaceAll('"', "") ?? "";
+  return addresses.includes(address) && !(manifest && serviceAddresses(ref, treeOf(manifest))?.includes(address));
+}
+
+function mutates({ ref }: Supplier): boolean {
+  return ref.group === ADMISSION_GROUP && ref.kind.startsWith("Mutating");
+}
+
+function isPolicy({ ref }: Supplier, { error }: Refused): boolean {
+  return ref.group === ADMISSION_GROUP && error.message.includes(`'${ref.name}'`);
+}
+
+function isParameter({ ref }: Supplier, { judge: { parameters } }: Refused): boolean {
+  return parameters === "unknown" ? ref.kind === "ConfigMap" || !isBuiltIn(ref) : ref.kind === parameters?.kind;
+}
+
+function isWebhook({ ref }: Supplier, { judge: { configuration } }: Refused): boolean {
+  return ref.group === ADMISSION_GROUP && ref.kind.includes("Webhook") && (configuration ?? ref.name) === ref.name;
+}
+
+/** The program behind the webhook. A URL does not show where it runs, so then any of the configuration's add-on counts. */
+function isBackend({ ref, addon: of }: Supplier, { judge, addon, siblings }: Refused): boolean {
+  if (!isWorkload(ref)) return false;
+  const isOwn = siblings.some(({ kind, name }) => kind.includes("Webhook") && name === judge.configuration);
+  return ref.namespace === judge.namespace || (of === addon && (isOwn || judge.configuration === undefined));
+}
+
+/** A policy engine's own rules and exceptions. */
+function isRule({ ref }: Supplier): boolean {
+  return !isBuiltIn(ref) && (/Policy|Exception/.test(ref.kind) || ref.group.endsWith("gatekeeper.sh"));
+}
+
+/** A webhook may compare an object with the others of its API, such as two address pools or Ingresses. */
+function isRival({ ref, addon: of }: Supplier, { desired, addon }: Refused): boolean {
+  return of === addon && ref.group === desired.ref.group && (!isBuiltIn(ref) || ref.kind === "Ingress");
+}
+
+/** Whether the error names the object, as it does a missing ServiceAccount or role. Many share the name of the rejected one. */
+function isNamed({ ref }: Supplier, { error, desired }: Refused): boolean {
+  const refusal = refusalOf(error);
+  const text = refusal !== undefined && "reason" in refusal ? refusal.reason : error.message;
+  if (!text.split(/[^\w.:-]+|[.:](?!\w)/).includes(ref.name)) return false;
+  return ref.name !== desired.ref.name || text.toLowerCase().replaceAll(" ", "").includes(ref.kind.toLowerCase());
+}

@@ -1,0 +1,75 @@
+// The other changes that an object may rely on. Makes no request.
+import type { Engine } from "../../engine/index.ts";
+import type { ManifestObject } from "../../manifest/index.ts";
+import { type ObjectRef, parseRefKey } from "../../object/index.ts";
+import type { SetView } from "../cycle/view.ts";
+import {
+  activeOf,
+  changedBy,
+  type Named,
+  type Reason,
+  type Situation,
+  type Version,
+  wantedOf,
+} from "../decide/index.ts";
+
+/** An object that is about to be created, changed or deleted. */
+export interface Supplier {
+  readonly ref: ObjectRef;
+  readonly addon: string;
+  /** Undefined if it is deleted. */
+  readonly manifest: ManifestObject | undefined;
+  readonly isNew: boolean;
+  /** The cluster IPs and node ports that it has now. */
+  readonly addresses: readonly string[];
+}
+
+type Change = Pick<Supplier, "addon" | "manifest"> & { readonly key: string };
+
+/** With these reasons, an add-on's new version is known, and may still begin without a user. */
+const COMING: ReadonlySet<Reason["kind"] | undefined> = new Set(["checking", "refused", "hooks"] as const);
+
+/**
+ * The changes of a version, and those that the set has yet to make. One commit often changes a policy or a CRD in one add-on,
+ * and what needs it in another.
+ */
+export function suppliersOf(
+  { view, engine }: { readonly view: SetView; readonly engine: Pick<Engine, "objects"> },
+  situation: Situation,
+  own: { readonly addon: string; readonly version: Version } | undefined,
+): readonly Supplier[] {
+  const coming = [...situation.state.addons].flatMap(([name, addon]) => {
+    if (name === own?.addon) return { name, addon, version: own.version };
+    const version = COMING.has(view.choiceOf(name)?.reason.kind) ? wantedOf(situation, { name, addon }) : undefined;
+    return version === undefined ? [] : { name, addon, version };
+  });
+  const changes = [...unwritten(view, engine), ...coming.flatMap((each) => changesOf(view, situation, each))];
+  return [...new Map(changes.map((change) => [change.key, change])).values()].flatMap(({ key, addon, manifest }) => {
+    const { live } = view.rowOf(key) ?? {};
+    const supplier = { ref: parseRefKey(key), addon, manifest, isNew: !live, addresses: live?.addresses ?? [] };
+    return manifest === undefined && live === undefined ? [] : supplier;
+  });
+}
+
+/** The changes of active versions that the engine has yet to make, and that have not failed. */
+function* unwritten(view: SetView, engine: Pick<Engine, "objects">): Iterable<Change> {
+  for (const { key: own, desired, live, failure } of engine.objects) {
+    const isDue = live === undefined || (desired?.mode === "Reconcile" && live.applied !== desired.digest);
+    if (desired !== undefined && (!isDue || failure?.isQuick === false)) continue;
+    const key = view.keyOf(own);
+    const { addon = "", removal } = view.state.inventory.get(key) ?? {};
+    if (desired !== undefined || removal !== undefined) yield { key, addon, manifest: desired?.manifest };
+  }
+}
+
+function changesOf(view: SetView, situation: Situation, coming: Named & { readonly version: Version }): Change[] {
+  const { name: addon, version } = coming;
+  const removed = [...activeOf(coming.addon).manifests.members.keys()].filter(
+    (key) => !version.manifests.members.has(key),
+  );
+  const changed = [...changedBy(situation, { ...coming, cause: "files" })];
+  return [
+    ...removed.map((key) => ({ key, addon, manifest: undefined })),
+    ...changed.map(([key, member]) => ({ key, addon, manifest: view.manifestOf(member) })),
+  ];
+}

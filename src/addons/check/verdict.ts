@@ -1,0 +1,163 @@
+// Judges the dry run of one object: whether it is rejected for good, or something that comes first may cure that.
+import { type DesiredObject, type PreviewPorts, type Trial, takenAddress, tryAsNew } from "../../engine/index.ts";
+import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
+import { refusalOf } from "../../kube/index.ts";
+import { type ManifestObject, treeOf } from "../../manifest/index.ts";
+import { describeRef, type KubeObject, leavesOf, stringifyJson } from "../../object/index.ts";
+import type { Term } from "../../runtime/index.ts";
+import { type Finding, hasCelRules, validateResource } from "../../schema/index.ts";
+import { cureOf, defines, isBuiltIn, isOnlyMissing, mayAddKind, type Subject } from "./cures.ts";
+import { judgeOf } from "./judges.ts";
+
+/** What the check says about an object. */
+export type Verdict =
+  | { readonly kind: "accepted"; readonly warnings?: readonly string[] }
+  | { readonly kind: "unchecked"; readonly why: string; readonly warnings?: readonly string[] }
+  | { readonly kind: "rejected"; readonly error: KeelsonError };
+
+/** An object with its dry run. */
+export interface Tried extends Subject {
+  /** Undefined if its kind is not served. */
+  readonly trial: Trial | undefined;
+  readonly readLive: () => Promise<KubeObject | undefined>;
+  /** Set if something runs before its write and can change anything, such as `its pre hooks run first`. */
+  readonly excuse: string | undefined;
+}
+
+type Ports = Term & PreviewPorts;
+
+/** etcd's default limit for a request. A dry run does not reach etcd. */
+const MAX_STORED = 1.5 * 1024 * 1024;
+/** Every cluster has it, so it stands in for a namespace that does not exist yet. */
+const STAND_IN = "default";
+const definitions = new WeakMap<ManifestObject, KubeObject>();
+
+/** Rejects only if it is aborted. */
+export async function verdictOn(tried: Tried, ports: Ports): Promise<Verdict> {
+  const { desired, trial } = tried;
+  const tooLarge = await sizeErrorOf(tried);
+  if (tooLarge !== undefined) return { kind: "rejected", error: tooLarge };
+  const crd = isBuiltIn(desired.ref) ? undefined : tried.suppliers.find((each) => defines(each.manifest, desired.ref));
+  if (crd?.manifest !== undefined) return underNewSchema(tried, definitionOf(crd.manifest), ports);
+  if (trial === undefined || (trial.kind === "failed" && trial.error.code === "NoMatch")) return unserved(tried, ports);
+  return trial.kind === "failed" ? ofError(tried, trial.error, ports) : { kind: "accepted" };
+}
+
+/** A schema is compiled once for each tree. */
+function definitionOf(manifest: ManifestObject): KubeObject {
+  const tree = definitions.get(manifest) ?? treeOf(manifest);
+  definitions.set(manifest, tree);
+  return tree;
+}
+
+/** The API server knows only the current CRD, which is replaced before the object is written. */
+async function underNewSchema(tried: Tried, crd: KubeObject, ports: Ports): Promise<Verdict> {
+  const { desired, trial } = tried;
+  const live = await tried.readLive();
+  const own = await validateResource(crd, treeOf(desired.manifest), live);
+  // A mutating webhook may have corrected the value.
+  const isCorrected = async (): Promise<boolean> =>
+    trial?.kind === "written" && (await validateResource(crd, trial.object, live)).errors.length === 0;
+  const describe = ({ field, message }: Finding): string => `${field}: ${message}`;
+  if (own.errors.length > 0 && !(await isCorrected()))
+    return rejected(
+      desired,
+      "Invalid",
+      `its new CRD does not allow ${own.errors.map(describe).join("; ")}`,
+      own.errors,
+    );
+  const warnings = own.warnings.map((finding) => `its new CRD may not allow ${describe(finding)}`);
+  if (trial?.kind === "failed" && refusalOf(trial.error) !== undefined) {
+    const verdict = await ofError(tried, trial.error, ports);
+    if (verdict.kind === "rejected") return verdict;
+  }
+  const more = hasCelRules(crd) ? ", and only a cluster checks its CEL rules" : "";
+  return {
+    kind: "unchecked",
+    why: `its new CRD is not installed yet, so only its schema was checked${more}`,
+    warnings,
+  };
+}
+
+function unserved(tried: Tried, { client }: Ports): Verdict {
+  const { desired, excuse } = tried;
+  const { ref, apiVersion } = desired;
+  if (client.discovery.unavailableGroups().some((each) => each.split("/")[0] === ref.group))
+    return { kind: "unchecked", why: `the server of ${apiVersion} does not answer` };
+  const why = excuse ?? (mayAddKind(tried) ? "a controller of its add-on may add it" : undefined);
+  if (why !== undefined && !isBuiltIn(ref)) return { kind: "unchecked", why: `its kind is not served yet, but ${why}` };
+  const message = `the API server does not serve ${apiVersion} ${ref.kind}: check apiVersion and kind, or install its CRD`;
+  return rejected(desired, "NoMatch", message);
+}
+
+async function ofError(tried: Tried, error: KeelsonError, ports: Ports): Promise<Verdict> {
+  const { desired, excuse } = tried;
+  if (isNoAnswer(error)) return { kind: "unchecked", why: `its dry run got no answer: ${error.message}` };
+  const cure = cureOf({ ...tried, error, judge: await judgeOf(error, ports) });
+  const isOwnNamespace =
+    error.code === "NamespaceNotFound" && desired.ref.namespace === desired.manifest.package?.namespace;
+  const first = cure ? `${cure.ref.kind} ${cure.ref.name}` : isOwnNamespace && `Namespace ${desired.ref.namespace}`;
+  const why = first ? `it needs the change of ${first}` : excuse;
+  if (why === undefined) return { kind: "rejected", error };
+  const fault = cure !== undefined && isOwnFault(error) ? undefined : await ownFaultOf(tried, error, ports);
+  return fault === undefined ? { kind: "unchecked", why } : { kind: "rejected", error: fault };
+}
+
+/** Why the object could not even be created. Neither the live object nor the rest of the cluster is the cause of that. */
+async function ownFaultOf(tried: Tried, first: KeelsonError, ports: Ports): Promise<KeelsonError | undefined> {
+  const { desired, excuse, siblings } = tried;
+  const { resource, ref } = desired;
+  // A hook or a dependency may replace a CRD that the version does not declare.
+  const isSchemaKnown = isBuiltIn(ref) || excuse === undefined || siblings.some((each) => defines(each, ref));
+  if (resource === undefined || !isSchemaKnown) return undefined;
+  if (tried.suppliers.some((each) => defines(each.manifest, ref))) return undefined;
+  const isElsewhere = first.code === "NamespaceNotFound";
+  const moved = isElsewhere ? { ...desired, ref: { ...ref, namespace: STAND_IN } } : desired;
+  try {
+    await tryAsNew(ports, { desired: moved, resource, live: await tried.readLive() }, ports.signal);
+    return undefined;
+  } catch (error) {
+    if (!isKeelsonError(error) || isAborted(error)) throw error;
+    if (!isOwnFault(error) || (isElsewhere && !isBuiltIn(ref) && isOnlyMissing(error))) return undefined;
+    const message = error.message.replace(describeRef(moved.ref), describeRef(ref));
+    return new KeelsonError(error.code, message, { causes: error.causes });
+  }
+}
+
+function isOwnFault(error: KeelsonError): boolean {
+  const isInvalid = ["Invalid", "Immutable", "SchemaError", "BadRequest"].includes(error.code);
+  return isInvalid && !isNoAnswer(error) && !refusalOf(error) && takenAddress(error.message) === undefined;
+}
+
+/** A missing object is an answer, although a write is retried for it. */
+function isNoAnswer(error: KeelsonError): boolean {
+  const { kind } = refusalOf(error) ?? {};
+  if (kind !== undefined) return kind === "webhook-failed";
+  if (/does not support dry run|status unknown for quota/.test(error.message)) return true;
+  if (error.code === "Unauthorized") return true;
+  return error.disposition !== "user" && error.code !== "NamespaceNotFound" && error.code !== "NotFound";
+}
+
+/** A live object of that size shows that this etcd has a higher limit. */
+async function sizeErrorOf({ desired, trial, readLive }: Tried): Promise<KeelsonError | undefined> {
+  if (desired.manifest.body.length < MAX_STORED / 8) return undefined;
+  const sizeOf = (object: KubeObject): number => {
+    // A built-in kind is stored as protobuf, which is at least as long as its texts.
+    const texts = isBuiltIn(desired.ref) ? leavesOf(object).map(({ value }) => value) : [stringifyJson(object)];
+    return Buffer.byteLength(texts.filter((value) => typeof value === "string").join(""));
+  };
+  const size = sizeOf(trial?.kind === "written" && !isBuiltIn(desired.ref) ? trial.object : treeOf(desired.manifest));
+  const live = size > MAX_STORED ? await readLive() : undefined;
+  if (size <= MAX_STORED || (live !== undefined && sizeOf(live) > MAX_STORED)) return undefined;
+  const message = `it has ${size} bytes, and etcd stores at most ${MAX_STORED} by default: make it smaller`;
+  return new KeelsonError("LimitExceeded", `${describeRef(desired.ref)}: ${message}`);
+}
+
+function rejected(
+  { ref }: DesiredObject,
+  code: "Invalid" | "NoMatch",
+  message: string,
+  causes: readonly Finding[] = [],
+): Verdict {
+  return { kind: "rejected", error: new KeelsonError(code, `${describeRef(ref)}: ${message}`, { causes }) };
+}

@@ -1,0 +1,61 @@
+// Which upgrades are checked with dry runs before they begin. Going back never is.
+import { type Digest, digestOf } from "../../object/index.ts";
+import { someMember } from "./manifests.ts";
+import { type Claim, placementsOf } from "./ownership.ts";
+import { exists, type Situation } from "./situation.ts";
+import { type AddonName, activeOf, isInstalled, type Member, memberOf, type ObjectKey, type Version } from "./state.ts";
+import { isActive, owesHooks } from "./wanted.ts";
+
+/** The check that a version needs next. */
+export interface Check {
+  readonly addon: AddonName;
+  readonly version: Version;
+  /** The objects that it changes or adds. */
+  readonly changed: ReadonlyMap<ObjectKey, Member>;
+  /** Its pre hooks remain, so it is checked again after them. */
+  readonly isBeforeHooks: boolean;
+}
+
+/** An object that the API server rejects, for a reason that nothing in its version can cure. */
+export interface Rejection {
+  readonly key: ObjectKey;
+  readonly file: string;
+  readonly line: number;
+  /** The API server's words, with secret values masked. */
+  readonly message: string;
+  /** The fields that it names. */
+  readonly fields: readonly string[];
+}
+
+/** Names a version for `keelson retry --skip-check`. It is the same in a plan, and on every node. */
+export function checkDigestOf({ content }: Version): Digest {
+  return digestOf(["check", content]);
+}
+
+/** Undefined if the claim's version may begin without a check. */
+export function checkOf(situation: Situation, claim: Claim): Check | undefined {
+  const { name, addon, version } = claim;
+  if (!isUpgrade(claim) || situation.requests.unchecked.get(name) === checkDigestOf(version)) return undefined;
+  const changed = changedBy(situation, claim);
+  const isBeforeHooks = owesHooks(addon, version, "pre");
+  const removes = someMember(activeOf(addon).manifests, (key) => !version.manifests.members.has(key));
+  // A single write happens whole or not at all.
+  const isAtomic = changed.size <= (removes ? 0 : 1) && !isBeforeHooks && !owesHooks(addon, version, "post");
+  return isAtomic ? undefined : { addon: name, version, changed, isBeforeHooks };
+}
+
+function isUpgrade({ addon, version }: Claim): boolean {
+  if (version.render === undefined || !isInstalled(activeOf(addon)) || isActive(addon, version)) return false;
+  return !addon.history.some(({ wasApplied, version: { content } }) => wasApplied && content === version.content);
+}
+
+/** The objects that a version writes once it is active, or once their own dependencies are ready. */
+export function changedBy(situation: Situation, claim: Claim): ReadonlyMap<ObjectKey, Member> {
+  const placements = placementsOf(situation, claim);
+  const isChanged = ([key, member]: readonly [ObjectKey, Member]): boolean => {
+    const isPlaced = placements.get(key) === member || (placements.has(key) && member.after !== undefined);
+    if (!isPlaced || (member.isEnsureExists === true && exists(situation, key))) return false;
+    return member.digest !== memberOf(situation.state.inventory.get(key))?.digest;
+  };
+  return new Map([...claim.version.manifests.members].filter(isChanged));
+}
