@@ -6,11 +6,10 @@ import { ExtraAddon } from "./extra-addon.ts";
 import { NAMESPACE } from "./files.ts";
 import { LAG_ENDS_MS } from "./outdated-nodes.ts";
 import { isIdle } from "./round-trips.ts";
-import type { Simulation, StepKind } from "./simulation.ts";
+import { CHECK_INTERVAL_MS, type Simulation, type StepKind } from "./simulation.ts";
 import { KINDS } from "./source.ts";
 
 const STORAGE = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
-const CHECK_INTERVAL_MS = 60_000;
 
 export const claim = (name: string, metadata: object): object => ({
   apiVersion: "v1",

@@ -4,7 +4,7 @@
 import { shortAddonName } from "../../src/addons/config-maps/addon.ts";
 import type { HeldReport } from "../../src/addons/index.ts";
 import { describeEffect } from "./effects.ts";
-import { type Simulation, Violation } from "./simulation.ts";
+import { CHECK_INTERVAL_MS, type Simulation, Violation } from "./simulation.ts";
 import { type Addon, has, releaseOf, stampOf } from "./source.ts";
 import type { World } from "./world.ts";
 
@@ -94,6 +94,9 @@ export async function checkPlan(
     releaseOf(world.cluster.effects.running(id) ?? "v0/good").flaw,
   ]);
   if (flaws.some((flaw) => flaw !== undefined && flaw !== "slow-hook")) return;
+  // A daemon deletes plain data one check interval later than a plan's other steps: see prune.md.
+  const isDelayed = (await world.status())?.held.findings?.some(({ rule }) => rule === "data-just-left");
+  if (isDelayed) await simulation.settle(CHECK_INTERVAL_MS);
   // Keep only the objects whose changes the simulation records. It does not record the `valuesFrom` ConfigMaps, because they
   // are in another namespace. They are recognized by the end of their names.
   const isObserved = (line: string): boolean =>

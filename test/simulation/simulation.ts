@@ -45,6 +45,9 @@ export interface SimulationOptions {
  */
 const QUIET_MS = ROLLBACK_AFTER_MS + 5_000;
 
+/** The daemons' check interval. */
+export const CHECK_INTERVAL_MS = 60_000;
+
 /**
  * Runs one sequence of steps (a `History`) in two clusters that share a clock. Only one of them gets the disturbances:
  * steps such as a failover, which must not change the result.
