@@ -82,7 +82,7 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
   const name = (): string => (isPackage({ kind: first }) && !isPackage(addon) ? `${id}-plain` : id);
   // A pin stays with its name, and the new name waits for `keelson resume`: see docs/reference/versions.md.
   const fullName = (): string => (isPackage(addon) ? id : `${addon.kind} ${name()}`);
-  let pinned: string | undefined;
+  let pinned: { readonly name: string; readonly fullName: string } | undefined;
   const publish = async (): Promise<void> => {
     const flaw = version === BROKEN ? "image" : undefined;
     const files = addon.filesOf({ version, extra: version === 2, flaw }, { folder: name() });
@@ -95,15 +95,16 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
   const revisions = new Map<number, string>();
   const argsOf = (command: string, { runs, target = runs }: Phase): string[] => [
     ...command.split(" "),
-    name(),
-    ...(command.startsWith("rollback") ? [revisions.get(target)!] : []),
+    ...(command.startsWith("rollback") ? [pinned?.name ?? name(), revisions.get(target)!] : [name()]),
   ];
   const giveOrders = async (phase: Phase): Promise<void> => {
     if (phase.command !== undefined) await addon.order(...argsOf(phase.command, phase));
     if (phase.unseen !== undefined) await addon.orderUnseen(phase.unseen.map((each) => argsOf(each, phase)));
+    // Until a daemon has seen the resume, the versions still have the pinned name. So a new rollback pins that again.
+    const owner = pinned ?? { name: name(), fullName: fullName() };
     for (const command of phase.unseen ?? [phase.command]) {
       if (command === "resume") pinned = undefined;
-      if (command?.startsWith("rollback")) pinned = fullName();
+      if (command?.startsWith("rollback")) pinned = owner;
     }
   };
   const requireRunning = async ({ runs, isBlocked }: Phase): Promise<void> => {
@@ -118,7 +119,7 @@ const convert: StepKind["play"] = async (simulation, _, { how = "", n = 0 }) => 
     const expected = `v${runs}, extra ${runs === 2}, ${uids}`;
     simulation.require(found === expected, "Layout/conversion", `${id} has ${found} instead of ${expected}`);
     if (!revisions.has(runs)) revisions.set(runs, String((await simulation.disturbed.status())?.revision));
-    const awaitsResume = pinned !== undefined && pinned !== fullName();
+    const awaitsResume = pinned !== undefined && pinned.fullName !== fullName();
     if (!isBlocked && !awaitsResume) await addon.order("wait", "--timeout=20s", name());
   };
   for (const [at, phase] of SEQUENCES[sequence]!.entries()) {
