@@ -61,7 +61,7 @@ describe.skipIf(LACKS_PROGRAMS)("the plan of a chart", { timeout: 60_000 }, () =
   });
 
   it("names the passwords that it replaces, also in hooks and after a failed hook", async () => {
-    const failing = `{{ if eq .Values.v "two" }}${configMap("zz_invalid", "1", "helm.sh/hook: pre-upgrade")}{{ end }}\n`;
+    const failing = `{{ if eq .Values.v "two" }}${configMap("zz\n  namespace: absent", "1", "helm.sh/hook: pre-upgrade")}{{ end }}\n`;
     const hook = secret("token", 'helm.sh/hook: "post-install,post-upgrade"');
     const template = `${APP}${secret("db")}${hook}${failing.replace("}}---", "}}\n---")}`;
     const { run, write, plan } = await installed(template);

@@ -50,7 +50,10 @@ describeWithControlPlane("a change of a CRD together with its resource", (plane)
     const { problems, steps } = await plan(fields, spec);
 
     expect(problems).toEqual([]);
-    expect(steps[1]).toMatchObject({ reason: expect.stringContaining("cannot be checked"), diff: [change] });
+    expect(steps[1]).toMatchObject({
+      unchecked: expect.stringContaining("only its schema was checked"),
+      diff: [change],
+    });
     expect(await apply(fields, spec)).toMatchObject({ code: 0 });
     expect((await admin.find(pathOf(resource("ours")))).spec).toEqual(spec);
   });
