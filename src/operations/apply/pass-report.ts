@@ -33,6 +33,7 @@ import {
   compareRefs,
   type Digest,
   describeRef,
+  equalJson,
   formatPath,
   isJsonObject,
   isSecret,
@@ -119,7 +120,7 @@ export async function planReport(input: PlanReportInput): Promise<PlannedSteps> 
   const maskUpdates = judged.flatMap((each) => (each.kind === "nothing" && each.maskUpdate) || []);
   refused.push(...input.rejections);
   const summary = summaryOf(steps, { unchanged: plan.converged + nothing, refused: refused.length });
-  const problems = [...input.problems, ...refused.sort(comparePlaces)];
+  const problems = [...withoutComingKinds(input, blocked), ...refused.sort(comparePlaces)];
   return {
     steps,
     ...(maskUpdates.length > 0 && { maskUpdates }),
@@ -301,6 +302,16 @@ async function judgeBlocked([key, reason]: readonly [string, string], input: Pla
     ...(warnings.length > 0 && { warnings }),
   };
   return { kind: "step", report: { ...report, ...more } };
+}
+
+/** A kind that a hook or a controller may add is no problem of the source. The plan lists its objects as not checked. */
+function withoutComingKinds({ problems, desired }: PlanReportInput, blocked: readonly Judged[]): ProblemReport[] {
+  const waiting = blocked.flatMap((each) => (each.kind === "step" && each.report.unchecked ? each.report.object : []));
+  const keys = new Set(waiting.map(refKey));
+  const coming = desired.remarks.filter(({ code, key }) => code === "NoMatch" && keys.has(key));
+  return problems.filter(
+    (problem) => !coming.some(({ origin, message }) => equalJson(problem, { ...origin, message })),
+  );
 }
 
 function pausedReport(of: Pick<Plan, "paused">): Pick<PlanReport, "paused"> {
