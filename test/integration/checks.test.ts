@@ -1,17 +1,20 @@
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import * as operations from "../../src/cli/operations.ts";
 import { runCli } from "../../src/cli/test-host.case.ts";
 import type { KubeObject } from "../../src/object/index.ts";
 import type { PlanReport } from "../../src/operations/index.ts";
 import { chartOf, descriptor, folderOf, LACKS_PROGRAMS, PROGRAMS, writeFiles } from "../../src/render/packages.case.ts";
 import { describeWithControlPlane, eventually } from "../control-plane/index.ts";
+import { startWebhook } from "../faults/fixture/webhook.ts";
 import { Admin, startDaemon } from "./addon-fixture/index.ts";
 import {
   annotated,
   clusterObject,
   configMap,
+  crd,
   deployment,
   file,
+  labelled,
   object,
   pathOf,
   reconciled,
@@ -79,7 +82,7 @@ describeWithControlPlane("the check before an upgrade", (plane) => {
       SLOW,
     );
   const give = async (objects: readonly KubeObject[]) => {
-    for (const each of objects) await admin.apply(pathOf(each).replace("policys", "policies"), each, "test");
+    for (const each of objects) await admin.apply(pathOf(each), each, "test");
   };
   // No quota controller runs here.
   const hasQuota = (name: string) =>
@@ -181,6 +184,84 @@ describeWithControlPlane("the check before an upgrade", (plane) => {
       code: 0,
     });
     await runs("again", 3);
+  });
+
+  /** Installs the commits' first versions, and returns the add-ons for whose upgrade the plan has a problem. */
+  const refusedOf = async (set: string, commits: Record<string, Commit>) => {
+    await give(Object.values(commits).flatMap(({ given = [] }) => given));
+    const root = folderOf(filesOf(commits, "before"));
+    await eventually("the first versions run", async () => (await keelson(set, "apply", root)).code === 0, SLOW);
+    writeFiles(root, filesOf(commits, "after"));
+    const { problems } = await plan(set, root);
+    return [...new Set(problems.map(({ file }) => file.split("/")[0]))].sort();
+  };
+
+  it("waits for a CRD that a controller of the package writes", { timeout: 120_000 }, async () => {
+    const rbac = "rbac.authorization.k8s.io";
+    const operator = (name: string, role: string, tag: number) => [
+      clusterObject(`${rbac}/v1`, "ClusterRoleBinding", name, {
+        roleRef: { apiGroup: rbac, kind: "ClusterRole", name: role },
+      }),
+      deployment("operator", { image: `registry.example/operator:${tag}` }),
+    ];
+    const rule = (spec: object) => object("example.dev/v1", "Rule", "x", { spec });
+    const upgrade = (name: string, role: string, next: KubeObject) => ({
+      [name]: { before: operator(name, role, 1), after: [...operator(name, role, 2), next] },
+    });
+    const template = (kind: string) => object("other.dev/v1", "Template", "x", { spec: { kind } });
+    const ofTemplates = JSON.parse(
+      JSON.stringify(crd("template", { v1: { kind: { type: "string" } } })).replaceAll("example.dev", "other.dev"),
+    );
+
+    const refused = await refusedOf("writers", {
+      ...upgrade("new-field", "cluster-admin", rule({ color: "red" })),
+      ...upgrade("new-value", "cluster-admin", rule({ size: 9 })),
+      ...upgrade("unserved", "cluster-admin", object("later.dev/v1", "Thing", "x")),
+      ...upgrade("no-writer", "system:auth-delegator", rule({ color: "red" })),
+      "its-template": {
+        before: [],
+        after: [template("Rule"), rule({ color: "red" })],
+        given: [crd("rule", { v1: { size: { type: "integer", maximum: 5 } } }), ofTemplates],
+      },
+      "other-template": { before: [], after: [template("Other"), rule({ color: "red" })] },
+    });
+
+    expect(refused).toEqual(["no-writer", "other-template"]);
+  });
+
+  it("takes no cure from another namespace, or from an unrelated class", { timeout: 120_000 }, async () => {
+    const refused = await refusedOf("namesakes", {
+      lacks: BAD_COMMITS["missing-account"]!,
+      has: {
+        before: [],
+        after: [
+          ...BAD_COMMITS["missing-account"]!.after,
+          object("v1", "ServiceAccount", "web"),
+          clusterObject("scheduling.k8s.io/v1", "PriorityClass", "unrelated", { value: 7 }),
+        ],
+      },
+    });
+
+    expect(refused).toEqual(["lacks"]);
+  });
+
+  it("excuses a webhook that changes, or that denies dry runs", { timeout: 120_000 }, async () => {
+    const webhooks = await Promise.all([
+      startWebhook("own", "deny"),
+      startWebhook("wet", "deny", { denial: "no dry-run" }),
+    ]);
+    onTestFinished(async () => void (await Promise.all(webhooks.map((each) => each.stop()))));
+    const [own, wet] = webhooks.map(({ configuration }) => configuration as KubeObject) as [KubeObject, KubeObject];
+    const judged = (webhook: string) => labelled(configMap("judged"), { webhook });
+
+    const refused = await refusedOf("webhooks", {
+      // The first configuration with a webhook of that name is not the package's.
+      own: { before: [own], after: [own, judged("own")], given: [{ ...own, metadata: { name: "another" } }] },
+      foreign: { before: [], after: [judged("own")] },
+      wet: { before: [], after: [judged("wet")], given: [wet] },
+    });
+
+    expect(refused).toEqual(["foreign"]);
   });
 
   it("applies an upgrade whose webhook does not answer", { timeout: 120_000 }, async () => {

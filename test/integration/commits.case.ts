@@ -37,6 +37,8 @@ const database = (storage: string) => {
     kind: "StatefulSet",
   };
 };
+const pod = (spec: object) =>
+  object("v1", "Pod", "web", { spec: { ...spec, containers: [{ name: "c", image: "registry.example/app:1" }] } });
 const job = (image: string) =>
   object("batch/v1", "Job", "once", {
     spec: { suspend: true, template: { spec: { restartPolicy: "Never", containers: [{ name: "c", image }] } } },
@@ -86,6 +88,12 @@ export const BAD_COMMITS: Record<string, Commit> = {
     after: [annotated(nodePort("old", 30_090), { edited: "yes" }), nodePort("new", 30_090)],
     words: "already allocated",
   },
+  "ip-in-use": {
+    before: [service("old", { clusterIP: "10.96.0.90" })],
+    after: [service("old", { clusterIP: "10.96.0.90" }), service("new", { clusterIP: "10.96.0.90" })],
+    words: "already allocated",
+  },
+  "missing-account": { before: [], after: [pod({ serviceAccountName: "web" })], words: "service account" },
   schema: {
     before: [custom("Dial", { size: 1 })],
     after: [custom("Dial", { size: 9 })],
@@ -143,19 +151,20 @@ export const GOOD_COMMITS: Record<string, Commit> = {
   "new-namespace": { before: [], after: [clusterObject("v1", "Namespace", "fresh"), inNamespace("fresh", web)] },
   "higher-quota": { before: [quota(1), service("a")], after: [quota(2), service("a"), service("b")] },
   "port-moves": { before: [nodePort("old", 30_080)], after: [nodePort("old", 30_081), nodePort("new", 30_080)] },
+  "ip-moves": {
+    before: [service("old", { clusterIP: "10.96.0.80" })],
+    after: [
+      annotated(service("old", { clusterIP: "10.96.0.81" }), { "keelson.dev/recreate": "allowed" }),
+      service("new", { clusterIP: "10.96.0.80" }),
+    ],
+  },
   "looser-policy": { before: [...policy("looser-policy"), web], after: [...policy("looser-policy", "true"), foreign] },
   "new-account": {
     before: [],
     after: [
       clusterObject("scheduling.k8s.io/v1", "PriorityClass", "new-account", { value: 7 }),
       object("v1", "ServiceAccount", "web"),
-      object("v1", "Pod", "web", {
-        spec: {
-          serviceAccountName: "web",
-          priorityClassName: "new-account",
-          containers: [{ name: "c", image: "registry.example/app:1" }],
-        },
-      }),
+      pod({ serviceAccountName: "web", priorityClassName: "new-account" }),
     ],
   },
   recreated: { before: [web], after: [annotated(labelledAs("shop"), { "keelson.dev/recreate": "allowed" })] },

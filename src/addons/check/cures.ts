@@ -4,8 +4,16 @@ import { type DesiredObject, serviceAddresses, takenAddress } from "../../engine
 import type { KeelsonError } from "../../errors/index.ts";
 import { refusalOf } from "../../kube/index.ts";
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
-import { fieldOf, type GroupKind, groupKindKey, isWorkload, type ObjectRef, refKey } from "../../object/index.ts";
-import type { Judge } from "./judges.ts";
+import {
+  fieldOf,
+  type GroupKind,
+  groupKindKey,
+  isWorkload,
+  leavesOf,
+  type ObjectRef,
+  refKey,
+} from "../../object/index.ts";
+import { ADMISSION_GROUP, type Judge } from "./judges.ts";
 import type { Supplier } from "./suppliers.ts";
 
 /** An object, with what else its version has. */
@@ -27,7 +35,6 @@ type Cure = (supplier: Supplier, refused: Refused) => boolean;
 /** The groups that the API server itself serves. Others that end in `.k8s.io` come from CRDs. */
 const BUILT_IN =
   /^(?:[^.]*|(?:admissionregistration|apiextensions|apiregistration|authentication|authorization|certificates|coordination|discovery|events|flowcontrol\.apiserver|internal\.apiserver|networking|node|rbac\.authorization|resource|scheduling|settings|storage|storagemigration)\.k8s\.io)$/;
-const ADMISSION_GROUP = "admissionregistration.k8s.io";
 const RBAC_GROUP = "rbac.authorization.k8s.io";
 
 /** The first change that may cure an error. */
@@ -74,18 +81,36 @@ export function defines(manifest: ManifestObject | undefined, { group, kind }: G
 }
 
 /** Whether the version has something that may add a kind: an API server, a controller that may write CRDs, or its input. */
-export function mayAddKind({ desired: { ref }, addon, siblings, suppliers }: Subject): boolean {
-  const isInput = (each: Supplier): boolean =>
-    each.manifest !== undefined && each.addon === addon && !isBuiltIn(each.ref) && each.ref.group !== ref.group;
+export function mayAddKind(subject: Subject): boolean {
   const isServer = ({ ref: { kind, name } }: Supplier): boolean =>
-    kind === "APIService" && name.endsWith(`.${ref.group}`);
+    kind === "APIService" && name.endsWith(`.${subject.desired.ref.group}`);
+  return subject.suppliers.some(isServer) || inputsOf(subject).length > 0 || runsCrdWriter(subject);
+}
+
+/** Whether a controller may replace the CRD of an object, because it is upgraded, or its input for that kind changes. */
+export function mayChangeSchema(subject: Subject): boolean {
+  const { ref } = subject.desired;
+  if (isBuiltIn(ref) || subject.siblings.some((each) => defines(each, ref))) return false;
+  const isForKind = (input: ManifestObject): boolean => leavesOf(treeOf(input)).some(({ value }) => value === ref.kind);
+  return inputsOf(subject).some(isForKind) || runsCrdWriter(subject);
+}
+
+/** The version's changed custom resources of other groups, such as a Gatekeeper template. */
+function inputsOf({ desired, addon, suppliers }: Subject): readonly ManifestObject[] {
+  return suppliers.flatMap(({ ref, addon: of, manifest }) =>
+    of === addon && !isBuiltIn(ref) && ref.group !== desired.ref.group ? (manifest ?? []) : [],
+  );
+}
+
+/** A role that the version does not declare may allow anything, unless it is one of Kubernetes' own. */
+function runsCrdWriter({ addon, siblings, suppliers }: Subject): boolean {
   const roles = new Set(siblings.flatMap(({ kind, name }) => (kind === "ClusterRole" ? name : [])));
+  const isUnknown = (role: string): boolean => !roles.has(role) && !/^(?:system:.*|view|edit|admin)$/.test(role);
   const mayWriteCrds = (manifest: ManifestObject): boolean => {
-    if (manifest.kind === "ClusterRoleBinding") return !roles.has(String(fieldOf(treeOf(manifest).roleRef, "name")));
+    if (manifest.kind === "ClusterRoleBinding") return isUnknown(String(fieldOf(treeOf(manifest).roleRef, "name")));
     return manifest.kind === "ClusterRole" && [treeOf(manifest).rules].flat().some(writesCrds);
   };
-  const runsAnew = suppliers.some((each) => each.addon === addon && isWorkload(each.ref));
-  return suppliers.some((each) => isInput(each) || isServer(each)) || (runsAnew && siblings.some(mayWriteCrds));
+  return suppliers.some((each) => each.addon === addon && isWorkload(each.ref)) && siblings.some(mayWriteCrds);
 }
 
 function writesCrds(rule: unknown): boolean {
@@ -117,8 +142,8 @@ function isLimitRange(supplier: Supplier, refused: Refused): boolean {
   return isBeside(supplier, "LimitRange", refused) && /^(?:Pod|PersistentVolumeClaim)$/.test(refused.desired.ref.kind);
 }
 
-function isClass({ ref }: Supplier): boolean {
-  return isBuiltIn(ref) && ref.kind.endsWith("Class");
+function isClass({ ref }: Supplier, { error }: Refused): boolean {
+  return isBuiltIn(ref) && ref.kind.endsWith("Class") && namesKind(error.message, ref);
 }
 
 function freesPorts(supplier: Supplier, refused: Refused): boolean {
@@ -143,15 +168,21 @@ function isParameter({ ref }: Supplier, { judge: { parameters } }: Refused): boo
   return parameters === "unknown" ? ref.kind === "ConfigMap" || !isBuiltIn(ref) : ref.kind === parameters?.kind;
 }
 
-function isWebhook({ ref }: Supplier, { judge: { configuration } }: Refused): boolean {
-  return ref.group === ADMISSION_GROUP && ref.kind.includes("Webhook") && (configuration ?? ref.name) === ref.name;
+function isWebhook({ ref }: Supplier, { judge: { webhooks } }: Refused): boolean {
+  const isIts = webhooks?.some(({ configuration }) => configuration === ref.name) ?? true;
+  return ref.group === ADMISSION_GROUP && ref.kind.includes("Webhook") && isIts;
 }
 
-/** The program behind the webhook. A URL does not show where it runs, so then any of the configuration's add-on counts. */
-function isBackend({ ref, addon: of }: Supplier, { judge, addon, siblings }: Refused): boolean {
-  if (!isWorkload(ref)) return false;
-  const isOwn = siblings.some(({ kind, name }) => kind.includes("Webhook") && name === judge.configuration);
-  return ref.namespace === judge.namespace || (of === addon && (isOwn || judge.configuration === undefined));
+/**
+ * The program behind the webhook. A URL does not show where it runs, so then any of the configuration's add-on counts. So do that
+ * add-on's ConfigMaps and Secrets, which the program may read.
+ */
+function isBackend({ ref, addon: of }: Supplier, { judge: { webhooks }, addon, siblings }: Refused): boolean {
+  const isIts = ({ kind, name }: ManifestObject): boolean =>
+    kind.includes("Webhook") && webhooks?.some(({ configuration }) => configuration === name) === true;
+  if (!isWorkload(ref)) return of === addon && /^(?:ConfigMap|Secret)$/.test(groupKindKey(ref)) && siblings.some(isIts);
+  if (of === addon && (webhooks === undefined || siblings.some(isIts))) return true;
+  return webhooks?.some(({ namespace }) => namespace === ref.namespace) === true;
 }
 
 /** A policy engine's own rules and exceptions. */
@@ -164,10 +195,21 @@ function isRival({ ref, addon: of }: Supplier, { desired, addon }: Refused): boo
   return of === addon && ref.group === desired.ref.group && (!isBuiltIn(ref) || ref.kind === "Ingress");
 }
 
-/** Whether the error names the object, as it does a missing ServiceAccount or role. Many share the name of the rejected one. */
+/**
+ * Whether the error names the object, as it does a missing ServiceAccount or role. Many share the name of the rejected one, and
+ * other namespaces have objects of the same names.
+ */
 function isNamed({ ref }: Supplier, { error, desired }: Refused): boolean {
   const refusal = refusalOf(error);
   const text = refusal !== undefined && "reason" in refusal ? refusal.reason : error.message;
-  if (!text.split(/[^\w.:-]+|[.:](?!\w)/).includes(ref.name)) return false;
-  return ref.name !== desired.ref.name || text.toLowerCase().replaceAll(" ", "").includes(ref.kind.toLowerCase());
+  const words = text.split(/[^\w.:-]+|[.:](?!\w)/);
+  const isGlobal = !isBuiltIn(ref) || /^Cluster|Class$|^Namespace$|^PersistentVolume$/.test(ref.kind);
+  const isInReach = isGlobal || [ref.namespace, ""].includes(desired.ref.namespace) || words.includes(ref.namespace);
+  return isInReach && words.includes(ref.name) && (ref.name !== desired.ref.name || namesKind(text, ref));
+}
+
+/** A service account is no Service. */
+function namesKind(text: string, { kind }: GroupKind): boolean {
+  const plain = text.toLowerCase().replaceAll(" ", "");
+  return (kind === "Service" ? plain.replaceAll("serviceaccount", "") : plain).includes(kind.toLowerCase());
 }

@@ -6,8 +6,8 @@ import { type ManifestObject, treeOf } from "../../manifest/index.ts";
 import { describeRef, type KubeObject, leavesOf, stringifyJson } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import { type Finding, hasCelRules, validateResource } from "../../schema/index.ts";
-import { cureOf, defines, isBuiltIn, isOnlyMissing, mayAddKind, type Subject } from "./cures.ts";
-import { judgeOf } from "./judges.ts";
+import { cureOf, defines, isBuiltIn, isOnlyMissing, mayAddKind, mayChangeSchema, type Subject } from "./cures.ts";
+import { judgeOf, takenIpOf } from "./judges.ts";
 
 /** What the check says about an object. */
 export type Verdict =
@@ -40,7 +40,8 @@ export async function verdictOn(tried: Tried, ports: Ports): Promise<Verdict> {
   const crd = isBuiltIn(desired.ref) ? undefined : tried.suppliers.find((each) => defines(each.manifest, desired.ref));
   if (crd?.manifest !== undefined) return underNewSchema(tried, definitionOf(crd.manifest), ports);
   if (trial === undefined || (trial.kind === "failed" && trial.error.code === "NoMatch")) return unserved(tried, ports);
-  return trial.kind === "failed" ? ofError(tried, trial.error, ports) : { kind: "accepted" };
+  const error = trial.kind === "failed" ? trial.error : await takenIpOf(desired, ports);
+  return error === undefined ? { kind: "accepted" } : ofError(tried, error, ports);
 }
 
 /** A schema is compiled once for each tree. */
@@ -93,6 +94,8 @@ function unserved(tried: Tried, { client }: Ports): Verdict {
 async function ofError(tried: Tried, error: KeelsonError, ports: Ports): Promise<Verdict> {
   const { desired, excuse } = tried;
   if (isNoAnswer(error)) return { kind: "unchecked", why: `its dry run got no answer: ${error.message}` };
+  if (isOwnFault(error) && mayChangeSchema(tried))
+    return { kind: "unchecked", why: "its CRD does not allow it yet, but a controller of its add-on may change that" };
   const cure = cureOf({ ...tried, error, judge: await judgeOf(error, ports) });
   const isOwnNamespace =
     error.code === "NamespaceNotFound" && desired.ref.namespace === desired.manifest.package?.namespace;
@@ -131,8 +134,10 @@ function isOwnFault(error: KeelsonError): boolean {
 
 /** A missing object is an answer, although a write is retried for it. */
 function isNoAnswer(error: KeelsonError): boolean {
-  const { kind } = refusalOf(error) ?? {};
-  if (kind !== undefined) return kind === "webhook-failed";
+  const refusal = refusalOf(error);
+  // A webhook that has no side effects by its configuration can still deny every dry run.
+  if (refusal?.kind === "webhook-denied") return /\bdry[ -]?run/i.test(refusal.reason);
+  if (refusal !== undefined) return refusal.kind === "webhook-failed";
   if (/does not support dry run|status unknown for quota/.test(error.message)) return true;
   if (error.code === "Unauthorized") return true;
   return error.disposition !== "user" && error.code !== "NamespaceNotFound" && error.code !== "NotFound";

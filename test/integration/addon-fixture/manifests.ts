@@ -115,6 +115,7 @@ export function collectionOf(apiVersion: string, kind: string, ns: string | unde
 const PLURALS: Readonly<Record<string, string>> = {
   Endpoints: "endpoints",
   NetworkPolicy: "networkpolicies",
+  ValidatingAdmissionPolicy: "validatingadmissionpolicies",
   Ingress: "ingresses",
   PriorityClass: "priorityclasses",
   StorageClass: "storageclasses",
