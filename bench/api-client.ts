@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
+import { text as readText } from "node:stream/consumers";
 import type { ControlPlane } from "../test/control-plane/control-plane.ts";
 import { BenchError } from "./errors.ts";
 
@@ -62,6 +63,15 @@ export class ApiClient {
       throw new BenchError(`${given.method} ${given.path}: HTTP ${status}: ${body.slice(0, 300)}`);
     }
     return { status, body, answeredAt };
+  }
+
+  /** The object at a path, or undefined. */
+  async find(path: string): Promise<Live | undefined> {
+    const response = await this.#open({ method: "GET", path });
+    const body = await readText(response);
+    if (response.statusCode === 404) return undefined;
+    if (response.statusCode !== 200) throw new BenchError(`GET ${path}: HTTP ${response.statusCode}`);
+    return JSON.parse(body) as Live;
   }
 
   /** Watches a collection until `close()`, starting with an ADDED event for each existing object. */

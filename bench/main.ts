@@ -16,6 +16,7 @@ import { help, parseOptions, type Settings } from "./options.ts";
 import { updatePage } from "./page.ts";
 import { measureCharts } from "./parts/charts.ts";
 import { measureChartsDaemon } from "./parts/charts-daemon.ts";
+import { measureCommits } from "./parts/commits.ts";
 import { measureControllers, measureFewControllers, measureIdleControllers } from "./parts/controllers.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
 import { measureDelivery } from "./parts/delivery.ts";
@@ -53,6 +54,7 @@ const GROUPS: readonly {
   { parts: ["controllers"], measure: measureControllers, startsPeers: true },
   { parts: ["controllers-idle"], measure: measureIdleControllers, startsPeers: true },
   { parts: ["controllers-few"], measure: measureFewControllers, startsPeers: true },
+  { parts: ["commits"], measure: measureCommits },
   { parts: ["growth"], measure: measureGrowth },
   { parts: ["public-charts"], measure: measurePublicCharts },
   { parts: ["version"], measure: measureProgram },

@@ -63,7 +63,8 @@ function findCharts({ isQuick }: Settings): Found {
     : readdirSync(given).map((file) => [file.replace(/(?:-v?\d.*)?\.tgz$/, ""), join(given, file)]);
 }
 
-function findHelm(): string {
+/** The path of the pinned Helm. */
+export function findHelm(): string {
   return execFileSync(join(repositoryRoot, "tools/programs"), ["helm"], { encoding: "utf8" }).trim();
 }
 
