@@ -2,30 +2,9 @@
 import { type Digest, digestOf } from "../../object/index.ts";
 import { someMember } from "./manifests.ts";
 import { type Claim, placementsOf } from "./ownership.ts";
-import { exists, type Situation } from "./situation.ts";
-import { type AddonName, activeOf, isInstalled, type Member, memberOf, type ObjectKey, type Version } from "./state.ts";
+import { type Check, exists, type Situation } from "./situation.ts";
+import { activeOf, isInstalled, type Member, memberOf, type ObjectKey, type Version } from "./state.ts";
 import { isActive, owesHooks } from "./wanted.ts";
-
-/** The check that a version needs next. */
-export interface Check {
-  readonly addon: AddonName;
-  readonly version: Version;
-  /** The objects that it changes or adds. */
-  readonly changed: ReadonlyMap<ObjectKey, Member>;
-  /** Its pre hooks remain, so it is checked again after them. */
-  readonly isBeforeHooks: boolean;
-}
-
-/** An object that the API server rejects, for a reason that nothing in its version can cure. */
-export interface Rejection {
-  readonly key: ObjectKey;
-  readonly file: string;
-  readonly line: number;
-  /** The API server's words, with secret values masked. */
-  readonly message: string;
-  /** The fields that it names. */
-  readonly fields: readonly string[];
-}
 
 /** Names a version for `keelson retry --skip-check`. It is the same in a plan, and on every node. */
 export function checkDigestOf({ content }: Version): Digest {

@@ -1,6 +1,6 @@
 // Chooses what happens next to one add-on. The first matching row decides.
 import { type Activation, activationOf } from "./activate.ts";
-import { type Check, checkDigestOf, checkOf, type Rejection } from "./check.ts";
+import { checkDigestOf, checkOf } from "./check.ts";
 import { nextHook } from "./hooks.ts";
 import { hasAcceptedFiles } from "./lag.ts";
 import { someMember } from "./manifests.ts";
@@ -8,7 +8,16 @@ import { type Claim, conflictOf } from "./ownership.ts";
 import { formerOf } from "./rename.ts";
 import type { RenderRequest } from "./renders.ts";
 import { isRefused, restoredVersion } from "./rollback.ts";
-import { isFrozen, type Named, named, type PinNote, pinOf, type Situation } from "./situation.ts";
+import {
+  type Check,
+  isFrozen,
+  type Named,
+  named,
+  type PinNote,
+  pinOf,
+  type Rejection,
+  type Situation,
+} from "./situation.ts";
 import type { Hook } from "./state.ts";
 import {
   type AddonName,

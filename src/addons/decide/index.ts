@@ -10,7 +10,7 @@
  */
 export { advance, type Scope } from "./advance.ts";
 export { asRestored } from "./backup.ts";
-export { type Check, changedBy, type Rejection } from "./check.ts";
+export { changedBy } from "./check.ts";
 export { type Choice, choose, type PinFacts, type Reason } from "./choose.ts";
 export { Draft } from "./draft.ts";
 export { skipHooks } from "./hooks.ts";
@@ -30,6 +30,7 @@ export { verdictsOn } from "./prune.ts";
 export { type Rendered, type RenderRequest, withRenders } from "./renders.ts";
 export { isRefused, rollbackTarget } from "./rollback.ts";
 export type {
+  Check,
   ClusterView,
   Files,
   HookJob,
@@ -37,6 +38,7 @@ export type {
   Named,
   NodeEntry,
   Outcome,
+  Rejection,
   Requests,
   Situation,
 } from "./situation.ts";

@@ -1,6 +1,5 @@
 // The inputs of all decisions: the stored state, users' requests, the watch cache and the leader's own files.
 import type { Digest, Uid } from "../../object/index.ts";
-import type { Check, Rejection } from "./check.ts";
 import type {
   Addon,
   AddonName,
@@ -207,4 +206,25 @@ export function isObjectPaused(
 /** Whether the object exists. */
 export function exists({ cluster }: Situation, key: ObjectKey): boolean {
   return cluster.uidOf(key) !== undefined;
+}
+
+/** The check that a version needs next. */
+export interface Check {
+  readonly addon: AddonName;
+  readonly version: Version;
+  /** The objects that it changes or adds. */
+  readonly changed: ReadonlyMap<ObjectKey, Member>;
+  /** Its pre hooks remain, so it is checked again after them. */
+  readonly isBeforeHooks: boolean;
+}
+
+/** An object that the API server rejects, for a reason that nothing in its version can cure. */
+export interface Rejection {
+  readonly key: ObjectKey;
+  readonly file: string;
+  readonly line: number;
+  /** The API server's words, with secret values masked. */
+  readonly message: string;
+  /** The fields that it names. */
+  readonly fields: readonly string[];
 }

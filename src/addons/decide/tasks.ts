@@ -1,11 +1,11 @@
 // What the leader does about packages. All of it follows from the stored state, and is safe in any order.
-import type { Check } from "./check.ts";
+
 import { choose } from "./choose.ts";
 import { Draft } from "./draft.ts";
 import { isJobObsolete } from "./hooks.ts";
 import { isUsable } from "./lag.ts";
 import type { RenderRequest } from "./renders.ts";
-import { named, type Situation } from "./situation.ts";
+import { type Check, named, type Situation } from "./situation.ts";
 import type { AddonName, Hook } from "./state.ts";
 import { deleteHookOf } from "./uninstall.ts";
 
