@@ -197,6 +197,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     const substituteFrom = [
       { kind: "ConfigMap", name: "vars" },
       { kind: "Secret", name: "absent", optional: true },
+      { kind: "Secret", name: "notValid", optional: true },
     ];
     const child = kustomization("site", {
       postBuild: { substitute: { ...inline, FROM_PARENT: "${P}" }, substituteFrom },

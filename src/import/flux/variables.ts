@@ -51,6 +51,8 @@ export async function readVariables(object: KubeObject, { cluster, clone }: Surv
   const notes: string[] = [];
   for (const { isOptional, ...original } of originalsOf(object)) {
     const { kind } = original;
+    // No object can have such a name, so Flux never finds it.
+    if (isOptional && /[^a-z0-9.-]|^[.-]|[.-]$/.test(original.name)) continue;
     const name = copyNameOf(original);
     const live = await cluster.get({ group: "", kind }, original);
     if (live === undefined && !isOptional)
