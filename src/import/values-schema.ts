@@ -5,7 +5,7 @@ import { readChartArchive, withSubcharts } from "../source/index.ts";
 
 /** The note for a package that renders only without its schema. */
 export const SKIPS_SCHEMA =
-  "Helm 4 rejects its chart's values schema, or its values by that schema, so its package has schemaValidation: Skip";
+  "Helm 4 cannot load its chart's values schema, or rejects its values by that schema, so its package has schemaValidation: Skip";
 
 /** Whether a chart among these files, or a subchart, has a schema. */
 export function hasSchema(files: readonly AddedFile[]): boolean {

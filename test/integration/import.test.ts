@@ -434,6 +434,19 @@ describeWithControlPlane("keelson import", (plane) => {
     expect(yaml("web/keelson.yaml").spec.schemaValidation).toBe("Skip");
   });
 
+  it("removes the unknown fields that the API server dropped in a client-side apply", async () => {
+    const { install, run, follow } = await fixture("dropped");
+    const chart = chartOf("{apiVersion: v1, kind: ConfigMap, metadata: {name: a, lables: {a: b}}, data: {v: a}}");
+    await install("web", {}, { chart, flags: ["--server-side=false", "--disable-openapi-validation"] });
+
+    const { code, out } = await run("--repo", await serve(chart));
+
+    expect(code, out).toBe(0);
+    expect(out).toContain("unknown field metadata.lables of ConfigMap a");
+    expect(out).not.toContain("next upgrade");
+    await follow(out);
+  });
+
   it("says how a release differs or why it was not imported, and overwrites nothing", async () => {
     const { install, run, root, text } = await fixture("mixed");
     await Promise.all(

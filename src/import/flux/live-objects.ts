@@ -2,10 +2,10 @@
 
 import { formatPath, type JsonObject, type KubeObject, type ObjectRef, parseApiVersion } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
+import { pointerOf } from "../unknown-fields.ts";
 import { formatValues } from "../values-text.ts";
 import { isSkipped, leavingOut, stoppedPatch, targetOfRef } from "./counterparts.ts";
 import type { Survey, Surveyed } from "./survey.ts";
-import { pointerOf } from "./unknown-fields.ts";
 
 /** A patch, and the reason for the user. */
 export interface NamedPatch {

@@ -6,8 +6,8 @@ import type { Clone } from "../clone.ts";
 import { type ClusterObjects, listAt, textAt, valueAt } from "../declaration.ts";
 import { idOf, type ReleaseName } from "../helm/releases.ts";
 import type { Manager } from "../unit.ts";
+import { UnknownFields } from "../unknown-fields.ts";
 import { fluxChartOf, isFluxKind, isInstallation, mayBeInstallation } from "./own-objects.ts";
-import { UnknownFields } from "./unknown-fields.ts";
 
 /** One Kustomization, with what is known about its objects. */
 export interface Surveyed extends ReleaseName {
@@ -30,7 +30,8 @@ export interface Survey {
 
 export async function survey(cluster: ClusterObjects, clone: Clone): Promise<Survey> {
   const objects = await cluster.list(MANAGER_KINDS.Kustomization);
-  const unknownFields = new UnknownFields();
+  // Flux decodes only the built-in kinds into Go types, which drop unknown fields.
+  const unknownFields = new UnknownFields((group) => /^[^.]*$|\.k8s\.io$/.test(group));
   if (objects.length === 0) return { cluster, clone, all: [], helmReleases: [], unknownFields };
   const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
   const managers = [...objects, ...helmReleases, ...(await cluster.list(MANAGER_KINDS.HelmChart))];

@@ -1,9 +1,12 @@
 import type { HelmRelease, HelmRevision } from "../../addons/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
+import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import type { Clone } from "../clone.ts";
 import { type ClusterObjects, type Declaration, UNDECLARED } from "../declaration.ts";
+import { inNamespace } from "../entry.ts";
 import { FLUX_CHARTS } from "../flux/own-objects.ts";
 import { isDeclaredInGit } from "../flux/parent.ts";
+import { parseDocuments } from "../values-text.ts";
 import { fluxDeclaration } from "./helm-release.ts";
 import { k3sDeclaration } from "./k3s.ts";
 import type { ListedRelease, ReleaseName } from "./releases.ts";
@@ -41,4 +44,13 @@ export async function readInstalled(
     clearText: isFromGit ? await clone.clearText() : undefined,
   });
   return { ...listed, revision, declared, values };
+}
+
+/** Helm's manifest lacks the objects of `crds/`. */
+export function objectsOf({ revision: { manifest, chart }, namespace }: Installed): readonly KubeObject[] {
+  const crds = chart.files.filter(({ name }) => name.startsWith("crds/"));
+  const texts = [manifest, ...crds.map(({ data }) => Buffer.from(data, "base64").toString())];
+  const isObject = (each: unknown): each is KubeObject =>
+    isJsonObject(each) && typeof each.apiVersion === "string" && isJsonObject(each.metadata);
+  return inNamespace(texts.flatMap(parseDocuments).filter(isObject), namespace);
 }

@@ -12,7 +12,8 @@ import { hasSchema, SKIPS_SCHEMA } from "../values-schema.ts";
 import { parseValues } from "../values-text.ts";
 import type { FoundChart } from "./chart.ts";
 import { type ChartSearch, findChart } from "./chart.ts";
-import type { Installed } from "./installed.ts";
+import { droppedFields } from "./dropped-fields.ts";
+import { type Installed, objectsOf } from "./installed.ts";
 import { type Attempt, chooseIntegers } from "./integers.ts";
 
 /** The parts of a package. */
@@ -24,6 +25,8 @@ interface Parts {
   /** The entries of `patches` and `images` to leave out, as `unmatchedEntries` names them. */
   readonly without?: readonly string[];
   readonly skipsSchema?: boolean;
+  /** The patches that remove unknown fields. */
+  readonly removals?: readonly PackagePatch[];
 }
 
 /** Finds a release's chart, and chooses the package that renders most like the release. */
@@ -42,13 +45,15 @@ export async function draftRelease(
   const checked = await choose(false);
   // The release runs with these values, so its own Helm has accepted them.
   const unchecked = checked.next?.kind !== "renders" && hasSchema([chart.archive]) ? await choose(true) : undefined;
-  const { integers, skipsSchema, next } = unchecked?.next?.kind === "renders" ? unchecked : checked;
+  const { integers, skipsSchema, next, differences } = unchecked?.next?.kind === "renders" ? unchecked : checked;
   const without = await idleEntries(next, (each) => compare({ integers, skipsSchema, without: each }));
   const idle =
     without.length === 0 ? [] : [`its post-renderers' ${without.join(", ")} match nothing, and are left out`];
+  const dropped = differences.length === 0 ? [] : await droppedFields(objectsOf(installed), tools);
+  const removals = dropped.map(({ patch }) => patch);
   return {
-    packages: [draftOf({ installed, chart, integers, skipsSchema, without })],
-    notes: [...idle, ...(skipsSchema ? [SKIPS_SCHEMA] : [])],
+    packages: [draftOf({ installed, chart, integers, skipsSchema, without, removals })],
+    notes: [...idle, ...dropped.map(({ note }) => note), ...(skipsSchema ? [SKIPS_SCHEMA] : [])],
     differences: omittedPatches(installed),
   };
 }
@@ -64,7 +69,7 @@ async function idleEntries(
   return other?.kind === "renders" && equalJson(other.changes, next.changes) ? entries : [];
 }
 
-function draftOf({ installed, chart, integers, without = [], skipsSchema }: Parts): Draft {
+function draftOf({ installed, chart, integers, without = [], skipsSchema, removals = [] }: Parts): Draft {
   const { name, namespace, values, declared } = installed;
   const valuesFiles = [
     ...(isEmpty(chart.defaults) ? [] : [valuesFile("defaults.yaml", chart.defaults)]),
@@ -80,7 +85,7 @@ function draftOf({ installed, chart, integers, without = [], skipsSchema }: Part
     integers,
     ...declared.spec,
     ...(skipsSchema && { schemaValidation: "Skip" }),
-    patches: open?.filter((_, at) => !without.includes(`patches[${at}]`)),
+    patches: [...(open ?? []).filter((_, at) => !without.includes(`patches[${at}]`)), ...removals],
     images: declared.spec.images?.filter((_, at) => !without.includes(`images[${at}]`)),
   };
   const annotations = { [ORIGIN_ANNOTATION]: chart.origin };

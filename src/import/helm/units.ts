@@ -2,16 +2,14 @@
 
 import { previewTakeOver } from "../../addons/index.ts";
 import { isAborted, isKeelsonError } from "../../errors/index.ts";
-import { isJsonObject, type KubeObject } from "../../object/index.ts";
 import { type FoundPackage, releaseNameOf, type ValidPackage } from "../../source/index.ts";
 import { describeOwn } from "../argo-cd/left-out.ts";
 import { argoInRelease, deletionsOf } from "../argo-cd/own-objects.ts";
-import { type Context, inNamespace } from "../entry.ts";
+import type { Context } from "../entry.ts";
 import { withoutDraftFolder } from "../open-package.ts";
 import type { Compared, Manager, Unit, UnitInputs } from "../unit.ts";
-import { parseDocuments } from "../values-text.ts";
 import { checkRelease, sourcesOfValues } from "./check.ts";
-import { type Installed, readInstalled } from "./installed.ts";
+import { type Installed, objectsOf, readInstalled } from "./installed.ts";
 import { linksOf, type Nesting, readNesting } from "./nested.ts";
 import { draftRelease } from "./package.ts";
 import { idOf, type ListedRelease, type ReleaseName } from "./releases.ts";
@@ -124,15 +122,6 @@ function withPatches(installed: Installed, added: Nesting["patches"]): Installed
   if (added.length === 0) return installed;
   const patches = [...(declared.spec.patches ?? []), ...added];
   return { ...installed, declared: { ...declared, spec: { ...declared.spec, patches } } };
-}
-
-/** Helm's manifest lacks the objects of `crds/`. */
-function objectsOf({ revision: { manifest, chart }, namespace }: Installed): readonly KubeObject[] {
-  const crds = chart.files.filter(({ name }) => name.startsWith("crds/"));
-  const texts = [manifest, ...crds.map(({ data }) => Buffer.from(data, "base64").toString())];
-  const isObject = (each: unknown): each is KubeObject =>
-    isJsonObject(each) && typeof each.apiVersion === "string" && isJsonObject(each.metadata);
-  return inNamespace(texts.flatMap(parseDocuments).filter(isObject), namespace);
 }
 
 function describeNextUpgrade(next: Compared["next"]): readonly string[] {

@@ -1,24 +1,28 @@
-// Flux decodes an object of a built-in kind into its Go type, which silently drops a misspelled or misplaced field. The API
-// server would reject that field when Keelson applies it.
+// Finds the misspelled or misplaced fields that a manager has silently dropped. The API server would reject them when Keelson
+// applies them.
 
-import { isAborted, isKeelsonError } from "../../errors/index.ts";
-import { fieldOf, isJsonObject, type KubeObject, parseApiVersion, parseJson } from "../../object/index.ts";
-import type { Term } from "../../runtime/index.ts";
-import { listAt, mappingAt, textAt, valueAt } from "../declaration.ts";
+import { isAborted, isKeelsonError } from "../errors/index.ts";
+import { fieldOf, isJsonObject, type KubeObject, parseApiVersion, parseJson } from "../object/index.ts";
+import type { Term } from "../runtime/index.ts";
+import { listAt, mappingAt, textAt, valueAt } from "./declaration.ts";
 
 type Path = readonly (string | number)[];
-
-const BUILT_IN_GROUP = /^[^.]*$|\.k8s\.io$/;
 
 /** Reads the cluster's OpenAPI document of each API version at most once, and only if an object may need it. */
 export class UnknownFields {
   readonly #schemas: Map<string, Promise<unknown>> = new Map();
+  readonly #dropsIn: (group: string) => boolean;
+
+  /** @param dropsIn whether the manager drops such fields in an API group */
+  constructor(dropsIn: (group: string) => boolean) {
+    this.#dropsIn = dropsIn;
+  }
 
   /** The paths of a manifest's fields that neither the live object nor the schema has. */
   async of(manifest: KubeObject, live: KubeObject, term: Term): Promise<readonly Path[]> {
     const { apiVersion, kind } = manifest;
     const { group, version } = parseApiVersion(apiVersion);
-    const absent = BUILT_IN_GROUP.test(group) ? absentIn(manifest, live, []) : [];
+    const absent = this.#dropsIn(group) ? absentIn(manifest, live, []) : [];
     if (absent.length === 0) return [];
     const read = this.#schemas.get(apiVersion) ?? schemasOf(apiVersion, term);
     this.#schemas.set(apiVersion, read);
