@@ -150,6 +150,20 @@ describe.skipIf(LACKS_FLUX)("what cannot keep its meaning stays with Flux", { ti
     expect((await resultOf(site, "web"))?.message).toMatch(/ConfigMap exempt has .*driftDetection: disabled/);
   });
 
+  it.each([
+    ["other content", { labels: { a: "b" } }, "differs"],
+    ["the same content, which may move", {}, "takes-over"],
+  ])("a release and a Kustomization that declare one object with %s", async (_, metadata, outcome) => {
+    const site = await withRelease("one", { "app/a.yaml": map("web", { length: "3" }, { ...IN_FLUX, ...metadata }) });
+    await site.put(helmRelease({ values: { v: "one" } }));
+    await site.reconcile([kustomization("app", { targetNamespace: FLUX })]);
+
+    const results = [await resultOf(site, "web"), await resultOf(site, "app")];
+
+    expect(results.map((each) => each?.outcome)).toEqual([outcome, outcome]);
+    expect(results[1]?.message?.includes("ConfigMap web, which Release") === true).toBe(outcome === "differs");
+  });
+
   it("a Kustomization with a base in a submodule", async () => {
     const site = await fluxSite({
       "vendor/kustomization.yaml": { resources: ["a.yaml"] },

@@ -20,7 +20,7 @@ import type { PackageNames } from "./names.ts";
 import type { Opening } from "./open-package.ts";
 import type { Dependencies, OrderedPackage } from "./order.ts";
 import type { Imported } from "./report.ts";
-import type { Draft, Manager } from "./unit.ts";
+import type { Compared, Draft, Manager } from "./unit.ts";
 import { keyOf, type Requirement } from "./unit.ts";
 
 /** What all parts of one import share. */
@@ -52,6 +52,7 @@ export interface Entry {
   readonly managers: readonly OtherManager[];
   /** Its objects that are not ready, as `KIND NAME`. */
   readonly unready?: readonly string[];
+  readonly declared?: Compared["declared"];
   readonly requires: readonly Requirement[];
 }
 

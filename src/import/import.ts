@@ -16,6 +16,7 @@ import { type OperationIo, withClient } from "../setup/index.ts";
 import { releaseOf, requireLocalPath } from "../source/index.ts";
 import { type ArgoRemains, argoRemains } from "./argo-cd/remains.ts";
 import { unlessForbidden, valueAt } from "./declaration.ts";
+import { withDuplicates } from "./duplicates.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
 import { type FluxRemains, fluxRemains } from "./flux/remains.ts";
@@ -59,7 +60,7 @@ export async function importReleases(
   return withClient(settings, io, async (client, clusterName) => {
     const selected = await select(options, { client, signal: io.signal, settings, io, existing });
     const { context } = selected;
-    const prepared = await prepareAll(selected);
+    const prepared = withDuplicates(await prepareAll(selected));
     const dependencies = dependenciesOf(orderOf(prepared, selected));
     const entries = prepared.map((entry) => write(entry, dependencies, context));
     const earlier = await movedEarlier(context);

@@ -73,6 +73,7 @@ export async function prepareUnit(unit: Unit, context: Context): Promise<Entry> 
       packages: parts.flatMap((each) => each.packages),
       differences: [...(drafted.differences ?? []), ...parts.flatMap((each) => each.differences)],
       managers: parts.flatMap((each) => each.managers),
+      declared: parts.flatMap((each) => each.declared ?? []),
       unready: parts.flatMap((each) => each.unready ?? []),
     };
   } catch (error) {

@@ -95,6 +95,7 @@ export interface Compared {
   readonly objects: readonly KubeObject[];
   /** Undefined if they cannot be compared with the unit's inventory. */
   readonly refs?: readonly ObjectRef[];
+  readonly declared?: Awaited<ReturnType<typeof previewTakeOver>>["declared"];
   /** For a release: what its next upgrade would change. */
   readonly next?: Awaited<ReturnType<typeof previewTakeOver>>["next"];
   readonly notes?: readonly string[];

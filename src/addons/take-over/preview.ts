@@ -1,5 +1,6 @@
 import { systemClock } from "../../async/index.ts";
 import type { Render } from "../../history/index.ts";
+import type { ManifestObject } from "../../manifest/index.ts";
 import { type ObjectRef, parseApiVersion } from "../../object/index.ts";
 import { readinessOf } from "../../readiness/index.ts";
 import type { RenderSettings } from "../../render/index.ts";
@@ -8,6 +9,7 @@ import { renderManifests, type ValidPackage } from "../../source/index.ts";
 import { CapabilityReader } from "../packages/capabilities.ts";
 import type { NextUpgrade } from "../packages/next-upgrade.ts";
 import type { TakeOverContext } from "./candidate.ts";
+import type { DryRun } from "./dry-run.ts";
 import type { HelmRelease } from "./helm-release.ts";
 import type { Located } from "./managers.ts";
 import { type OtherManager, otherManagersOf } from "./other-managers.ts";
@@ -23,6 +25,8 @@ interface TakeOverPreview {
   readonly managers: readonly OtherManager[];
   /** The objects that are not ready now, as `KIND NAME`. */
   readonly unready: readonly string[];
+  /** The objects that the package would start with. */
+  readonly declared: readonly { readonly ref: ObjectRef; readonly manifest: ManifestObject }[];
   /** Undefined if no revision is deployed. */
   readonly next: NextUpgrade | undefined;
 }
@@ -41,11 +45,11 @@ export async function previewTakeOver(
   const context = await contextOf(found, previewing);
   const { runs, ...compared } = await upgradeReasons(release, found, context);
   const next = release.deployed && (await nextUpgrade(release.deployed, found, context));
-  return { ...compared, unready: unreadyAmong(runs), next };
+  return { ...compared, unready: unreadyAmong(runs), declared: declaredIn(runs), next };
 }
 
 /** What would become of objects without a Helm release if a package took them over. */
-interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers" | "unready"> {
+interface ObjectsPreview extends Pick<TakeOverPreview, "reasons" | "managers" | "unready" | "declared"> {
   readonly render: Output;
   /** The package's objects, with the namespaces that they get. */
   readonly refs: readonly ObjectRef[];
@@ -72,16 +76,11 @@ export async function previewObjects(
       : { render: plain, runs: await dryRun(plain.objects, [], context) };
   const failure = runs.find((run) => run.failure !== undefined)?.failure;
   if (failure !== undefined) throw failure;
-  const refOfRun = ({ object, target }: (typeof runs)[number]): ObjectRef => ({
-    group: parseApiVersion(object.apiVersion).group,
-    kind: object.kind,
-    namespace: target.namespace ?? "",
-    name: target.name,
-  });
   const changes = runs.flatMap((run) => (isExpected(refOfRun(run)) ? [] : run.changes));
   return {
     render,
     refs: runs.map(refOfRun),
+    declared: declaredIn(runs),
     unready: unreadyAmong(runs),
     reasons: changes.length === 0 ? [] : [`differs from the cluster (${listed(changes)})`],
     managers: await otherManagersOf(markedAmong(runs), context),
@@ -92,6 +91,19 @@ export async function previewObjects(
 export async function previewRender(found: ValidPackage, previewing: Previewing): Promise<Output> {
   if (found.tree === undefined) return { objects: renderManifests(found), hooks: [] };
   return (await contextOf(found, previewing)).renders.first(false);
+}
+
+function refOfRun({ object, target }: DryRun): ObjectRef {
+  return {
+    group: parseApiVersion(object.apiVersion).group,
+    kind: object.kind,
+    namespace: target.namespace ?? "",
+    name: target.name,
+  };
+}
+
+function declaredIn(runs: readonly DryRun[]): TakeOverPreview["declared"] {
+  return runs.map((run) => ({ ref: refOfRun(run), manifest: run.object }));
 }
 
 function unreadyAmong(runs: readonly Located[]): readonly string[] {
