@@ -33,9 +33,14 @@ function filesOf(layout: Layout, name: string, value = "1"): Readonly<Record<str
   };
 }
 
-/** Events are left out, because their number depends on the time. */
+/**
+ * Events are left out, because their number depends on the time. So is the one search of the whole cluster, which the next leader
+ * repeats if the first has stopped too soon.
+ */
 function count(requests: readonly AuditedRequest[]): Readonly<Record<"all" | "objectWrites" | "packs", number>> {
-  const all = requests.filter(({ resource }) => resource !== "events");
+  const all = requests.filter(
+    ({ verb, resource, namespace }) => resource !== "events" && !(verb === "list" && namespace === ""),
+  );
   const writes = all.filter(({ verb, resource }) => WRITES.includes(verb) && resource !== "selfsubjectaccessreviews");
   return {
     all: all.length,
