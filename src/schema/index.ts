@@ -13,5 +13,5 @@ export { hasCelRules, inspectResource, validateResource } from "./api.ts";
 export { duplicatesIn, identityOf } from "./duplicates.ts";
 export type { Finding, Objection, Validation } from "./finding.ts";
 export { fieldName, type ValuePath } from "./path.ts";
-export { applyDefaults, pruneNulls, pruneUnknown, schemaOfStep } from "./structural.ts";
+export { applyDefaults, childrenOf, pruneNulls, pruneUnknown, schemaOfStep } from "./structural.ts";
 export { type Violation, violationsOf } from "./violations.ts";

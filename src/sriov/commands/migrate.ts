@@ -14,6 +14,7 @@ import {
 import { unsupportedInputs } from "../controllers/config/index.ts";
 import { withSriovCluster } from "./cluster.ts";
 import { containerOf, podOf, readInstallation, resolveVariables } from "./installation.ts";
+import { refuseUnsupported } from "./unsupported.ts";
 import { describeNewerUpstream, describeOlderUpstream } from "./upstream-version.ts";
 
 /** The options of `keelson sriov migrate`. */
@@ -62,6 +63,7 @@ export function sriovMigrate(settings: Settings, { base }: MigrateOptions, io: O
       const message = `namespace ${namespace} has no Deployment with Pods labelled name=sriov-network-operator: pass the upstream operator's namespace with -n`;
       throw new KeelsonError("NotFound", message, { disposition: "user" });
     }
+    await refuseUnsupported(cluster);
     const variables = await resolveVariables(cluster, upstream);
     const newer = describeNewerUpstream(installation, variables);
     const added = newer === undefined ? {} : { [COMPATIBILITY]: POST_16 };

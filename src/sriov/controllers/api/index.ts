@@ -119,3 +119,12 @@ export {
   UPSTREAM_MANAGER,
 } from "./takeover.ts";
 export { parseTlsSettings, type TlsSettings } from "./tls-settings.ts";
+export {
+  errorOfUnknownFields,
+  hasUnknownFields,
+  namesOfUnknownFields,
+  UNSUPPORTED_FIELD,
+  unknownFieldsOf,
+  type WithUnknownFields,
+  withoutDefaults,
+} from "./unknown-fields.ts";

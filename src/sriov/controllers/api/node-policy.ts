@@ -2,6 +2,8 @@ import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../.
 import { type ConditionedRef, conditionedRefOf } from "./condition-writer.ts";
 import type { ConfigSpec } from "./config.ts";
 import { numberOf, textOf } from "./fields.ts";
+import { POLICIES } from "./resources.ts";
+import { unknownFieldsOf, type WithUnknownFields } from "./unknown-fields.ts";
 
 /** One entry of `nicSelector.pfNames`: `ens1f0`, or `ens1f0#2-5` for a range of its VFs. */
 export interface PfEntry {
@@ -23,7 +25,7 @@ export interface PolicyBridge {
 export const ACCEPTED = "Accepted";
 
 /** A parsed SriovNetworkNodePolicy with its `Accepted` condition. Absent fields are "", 0, false or empty. */
-export interface NodePolicy extends ConditionedRef {
+export interface NodePolicy extends ConditionedRef, WithUnknownFields {
   readonly namespace: string;
   /**
    * True if the spec was edited after the policy was created. An earlier version of the spec may then have configured
@@ -58,6 +60,7 @@ export function parsePolicy(object: KubeObject): NodePolicy {
   const nic = fieldOf(spec, "nicSelector");
   return {
     ...conditionedRefOf(object, ACCEPTED),
+    ...unknownFieldsOf(POLICIES, spec),
     namespace: metadata.namespace ?? "",
     isEdited: (metadata.generation ?? 1) > 1,
     resourceName: textOf(spec, "resourceName"),

@@ -80,6 +80,15 @@ export class OperatorFixture {
     }
   }
 
+  /** Adds a field to a CRD, as another build of the upstream operator has. `path` leads from `spec` to the field. */
+  async addField({ resource, group }: ApiResource, path: readonly string[], schema: object): Promise<void> {
+    const at = ["/spec/versions/0/schema/openAPIV3Schema", "spec", ...path].join("/properties/");
+    const patch = { type: "json", body: JSON.stringify([{ op: "add", path: at, value: schema }]) } as const;
+    await this.frame.client.patch(DEFINITIONS, { namespace: "", name: `${resource}.${group}` }, patch, {
+      fieldManager: "installation",
+    });
+  }
+
   async #define({ group, kind, resource, namespaced }: ApiResource): Promise<void> {
     const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
     const names = { kind, plural: resource, singular: kind.toLowerCase(), listKind: `${kind}List` };

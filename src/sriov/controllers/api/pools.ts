@@ -1,9 +1,11 @@
 import { fieldOf, type KubeObject } from "../../../object/index.ts";
 import { textOf } from "./fields.ts";
 import { matchLabelSelector, type Selected } from "./label-selector.ts";
+import { POOLS } from "./resources.ts";
+import { unknownFieldsOf, type WithUnknownFields } from "./unknown-fields.ts";
 
 /** The fields of a SriovNetworkPoolConfig that affect nodes. */
-export interface NodePool {
+export interface NodePool extends WithUnknownFields {
   /** The name of the SriovNetworkPoolConfig; "" for the default pool, which contains the nodes that no other pool selects. */
   readonly name: string;
   /** The pool's label selector. If undefined, the pool selects every node. */
@@ -46,6 +48,7 @@ export function parseNodePool({ metadata, spec }: KubeObject): NodePool | undefi
   if (isOffload && textOf(spec, "rdmaMode") === "") return undefined;
   return {
     ...(isOffload && { isOffload }),
+    ...unknownFieldsOf(POOLS, spec),
     name: metadata.name ?? "",
     nodeSelector: fieldOf(spec, "nodeSelector"),
     maxUnavailable: fieldOf(spec, "maxUnavailable"),

@@ -170,3 +170,15 @@ describe("the network controller after 1.6", () => {
     expect(await vlanIn(NAMESPACE)).toBe(9);
   });
 });
+
+it("holds a network with a field that Keelson does not implement, unless it has the CRD's default", async () => {
+  await fixture.addField(SRIOV_NETWORKS, ["mode"], { type: "string", default: "auto" });
+  run();
+  await createNetwork({ vlan: 5 });
+  await eventually(async () => expect(await vlanIn(NAMESPACE)).toBe(5));
+
+  await fixture.edit(SRIOV_NETWORKS, "net", { spec: { vlan: 6, mode: "strict" } });
+
+  await eventually(() => expect(fixture.events.map(({ note }) => note).join()).toContain("not implement spec.mode"));
+  expect(await vlanIn(NAMESPACE)).toBe(5);
+});

@@ -3,10 +3,10 @@ import { isKeelsonError, messageOf } from "../../../errors/index.ts";
 import { type ApiResource, defineResource, type EventRecorder, type KubeClient } from "../../../kube/index.ts";
 import type { Logger } from "../../../log/index.ts";
 import { Controller, Informer, type Term, watch } from "../../../runtime/index.ts";
-import { listObjects, SRIOV_NETWORKS } from "../api/index.ts";
+import { hasUnknownFields, listObjects, SRIOV_NETWORKS } from "../api/index.ts";
 import { DEFINITIONS, type Definition, managerOf, parseDefinition } from "./definition.ts";
 import { NameIndex } from "./name-index.ts";
-import { NETWORK_KINDS, type Network, parseNetwork } from "./network.ts";
+import { NETWORK_KINDS, type Network, networksWithoutDefaults, parseNetwork } from "./network.ts";
 import { type NetworkStep, type PlanOptions, planNetworks, unsupportedNamespace } from "./plan.ts";
 import { ReadyCondition } from "./ready.ts";
 import { type RenderSettings, renderNetwork } from "./render.ts";
@@ -112,7 +112,8 @@ class NetworkKeeper {
   }
 
   async reconcile(name: string, term: Term): Promise<void> {
-    const networks = this.#named.flatMap((index) => index.named(name));
+    const cached = this.#named.flatMap((index) => index.named(name));
+    const networks = cached.some(hasUnknownFields) ? await networksWithoutDefaults(term.client, cached) : cached;
     const namesakes = { networks, definitions: this.#definitions.named(name) };
     const { steps, complaints } = planNetworks(namesakes, this.#planOptions);
     this.#reporter.report(name, complaints);

@@ -9,4 +9,4 @@
  * add stay; a definition is deleted only if its network was deleted or has a new target namespace.
  */
 export { createNetworkController, type NetworkControllerOptions } from "./controller.ts";
-export { previewNetworks } from "./preview.ts";
+export { listNetworks, previewNetworks } from "./preview.ts";

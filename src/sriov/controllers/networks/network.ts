@@ -1,4 +1,4 @@
-import type { ApiResource } from "../../../kube/index.ts";
+import type { ApiResource, KubeClient } from "../../../kube/index.ts";
 import { fieldOf, isJsonObject, type JsonObject, type KubeObject } from "../../../object/index.ts";
 import {
   type ConditionedRef,
@@ -9,6 +9,9 @@ import {
   SRIOV_NETWORKS,
   textOf,
   UPSTREAM_MANAGER,
+  unknownFieldsOf,
+  type WithUnknownFields,
+  withoutDefaults,
 } from "../api/index.ts";
 import { managerOf } from "./definition.ts";
 
@@ -27,7 +30,7 @@ export const READY = "Ready";
 export const NETWORK_KINDS: readonly ApiResource[] = [SRIOV_NETWORKS, IB_NETWORKS, OVS_NETWORKS];
 
 /** A SriovNetwork, SriovIBNetwork or OVSNetwork. */
-export interface Network extends ConditionedRef {
+export interface Network extends ConditionedRef, WithUnknownFields {
   readonly resource: ApiResource;
   readonly namespace: string;
   /** True if the network is outside the operator's namespace. Such a network may affect only its own namespace. */
@@ -60,6 +63,7 @@ export function parseNetwork(resource: ApiResource, object: KubeObject, operator
   const lastNamespace = metadata.annotations?.[LAST_NAMESPACE] ?? "";
   return {
     ...conditionedRefOf(object, READY),
+    ...unknownFieldsOf(resource, spec),
     resource,
     namespace,
     isOutside,
@@ -83,4 +87,14 @@ export function parseNetwork(resource: ApiResource, object: KubeObject, operator
 /** The value of the owner annotation: `KIND.GROUP/NAMESPACE/NAME`. */
 export function ownerRefOf({ resource, namespace, name }: Network): string {
   return `${resource.kind}.${resource.group}/${namespace}/${name}`;
+}
+
+/** {@link withoutDefaults} for networks of all kinds. */
+export async function networksWithoutDefaults(
+  client: KubeClient,
+  networks: readonly Network[],
+): Promise<readonly Network[]> {
+  const ofKind = ({ kind }: ApiResource): readonly Network[] =>
+    networks.filter(({ resource }) => resource.kind === kind);
+  return (await Promise.all(NETWORK_KINDS.map((kind) => withoutDefaults(client, kind, ofKind(kind))))).flat();
 }

@@ -1,4 +1,4 @@
-import { COMPATIBILITY, POST_16 } from "../api/index.ts";
+import { COMPATIBILITY, errorOfUnknownFields, POST_16 } from "../api/index.ts";
 import type { Definition } from "./definition.ts";
 import { FINALIZER, NETWORK_KINDS, type Network, ownerRefOf } from "./network.ts";
 import type { Rendering } from "./render.ts";
@@ -161,6 +161,8 @@ function planNetwork(network: Network, same: Namesakes, options: PlanOptions): N
     return nameTaken(network, `the ${owner?.resource.kind} of the same name in ${owner?.namespace}`);
   if (definition !== undefined && isOfUnknownNetwork(definition, same, options))
     return nameTaken(network, definition.owner);
+  const unknown = errorOfUnknownFields(network);
+  if (unknown !== undefined) return { steps: [], complaint: { network, reason: "InvalidNetwork", note: unknown } };
   const content = options.render(network);
   if (content.kind === "invalid") {
     return { steps: [], complaint: { network, reason: "InvalidNetwork", note: content.fault } };

@@ -10,7 +10,7 @@ import type { FieldChange, KubeObject } from "../../../object/index.ts";
 import { listObjects, type ObjectChange, type Preview } from "../api/index.ts";
 import { NAMESPACES, onlyNamespaceOf } from "./controller.ts";
 import { DEFINITIONS, type Definition, managerOf, parseDefinition } from "./definition.ts";
-import { NETWORK_KINDS, type Network, ownerRefOf, parseNetwork } from "./network.ts";
+import { NETWORK_KINDS, type Network, networksWithoutDefaults, ownerRefOf, parseNetwork } from "./network.ts";
 import { type Content, type NetworkStep, type PlanOptions, planNetworks, unsupportedNamespace } from "./plan.ts";
 import { type RenderSettings, renderNetwork } from "./render.ts";
 import { adoptDefinition } from "./write.ts";
@@ -59,7 +59,7 @@ export async function previewNetworks(
 }
 
 /** Lists the networks in all namespaces. Falls back to the operator's namespace if the caller lacks the permission. */
-async function listNetworks(client: KubeClient, namespace: string): Promise<readonly Network[]> {
+export async function listNetworks(client: KubeClient, namespace: string): Promise<readonly Network[]> {
   const lists = NETWORK_KINDS.map(async (resource) => {
     const objects = await listServed(client, resource).catch((error: unknown) => {
       if (!isKeelsonError(error, "Forbidden")) throw error;
@@ -67,7 +67,7 @@ async function listNetworks(client: KubeClient, namespace: string): Promise<read
     });
     return (objects ?? []).map((object) => parseNetwork(resource, object, namespace));
   });
-  return (await Promise.all(lists)).flat();
+  return networksWithoutDefaults(client, (await Promise.all(lists)).flat());
 }
 
 /** Lists the objects of a kind. Returns undefined if the CRD is not installed. */

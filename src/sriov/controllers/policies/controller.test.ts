@@ -242,3 +242,68 @@ describe("the policy controller", () => {
     await eventually(async () => expect(await fixture.find(PODS, "plugin")).toBeUndefined());
   });
 });
+
+describe("a field that Keelson does not implement", () => {
+  const ANY = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+  const OFFLOAD = { "hw-offload": "true" };
+  const devlinkParams = { params: [{ name: "flow_steering_mode", value: "smfs" }] };
+  const plan = async () => planReport(await surveyPolicies(fixture.frame.client, NAMESPACE, {}));
+
+  async function start() {
+    run();
+    await eventually(async () => expect(await specOf("n1")).toEqual([]));
+    await report();
+  }
+
+  it("keeps the nodes of its policy as they are, until it is empty", async () => {
+    await fixture.addField(POLICIES, ["devlinkParams"], ANY);
+    await createPolicy("a", { devlinkParams });
+    await createPolicy("b", { nicSelector: { pfNames: ["ens1"] } });
+    await start();
+
+    await eventually(async () => expect(await acceptedOf("a")).toEqual(["False", "UnsupportedField"]));
+    expect(await plan()).toEqual({
+      nodes: [],
+      problems: [
+        { object: "SriovNetworkNodePolicy a", message: expect.stringContaining("spec.devlinkParams") },
+        { object: "Node n1", message: expect.stringContaining("SriovNetworkNodePolicy a") },
+      ],
+    });
+    expect(await specOf("n1")).toEqual([]);
+
+    await fixture.edit(POLICIES, "a", { spec: { devlinkParams: { params: [] } } });
+    await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4", "ens1 4"]));
+  });
+
+  it("does not let a held node of the upstream operator skip the confirmation", async () => {
+    await fixture.addField(POLICIES, ["devlinkParams"], ANY);
+    await createPolicy("a", { devlinkParams });
+    await leaveBehind(8);
+    run();
+    await eventually(async () => expect(await acceptedOf("a")).toEqual(["False", "UnsupportedField"]));
+
+    await fixture.edit(POLICIES, "a", { spec: { devlinkParams: null } });
+
+    await eventually(() => expect(reasons()).toContain("AwaitsConfirmation"));
+    expect(await specOf("n1")).toEqual(["ens0 8"]);
+  });
+
+  it("holds a pool only if it differs from the CRD's default, which also stays in the node state", async () => {
+    await fixture.addField(POOLS, ["ovsHardwareOffloadConfig", "otherConfig"], { ...ANY, default: OFFLOAD });
+    await fixture.addField(NODE_STATES, ["system", "ovsConfig"], { ...ANY, default: OFFLOAD });
+    await fixture.create(POOLS, "p", { spec: { rdmaMode: "shared", ovsHardwareOffloadConfig: {} } });
+    await createPolicy("a");
+    run();
+    await eventually(async () => expect(await specOf("n1")).toEqual([]));
+    await report();
+    await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4"]));
+    await eventually(async () => expect(await plan()).toEqual({ nodes: [], problems: [] }));
+
+    const ovsHardwareOffloadConfig = { otherConfig: { "tc-policy": "skip_sw" } };
+    await fixture.edit(POOLS, "p", { spec: { rdmaMode: "exclusive", ovsHardwareOffloadConfig } });
+
+    await eventually(() => expect(reasons()).toContain("UnsupportedField"));
+    const spec = (await fixture.find(NODE_STATES, "n1"))?.spec;
+    expect(fieldOf(spec, "system")).toEqual({ rdmaMode: "shared", ovsConfig: OFFLOAD });
+  });
+});

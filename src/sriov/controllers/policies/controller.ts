@@ -19,6 +19,7 @@ import { PluginRestarts } from "./plugin-restarts.ts";
 import { type PolicyNode, type PolicyNodeState, projectPolicyNodeState, relevantOfState } from "./records.ts";
 import { PolicyReporter } from "./reporter.ts";
 import { restoresSpec } from "./restored-spec.ts";
+import { clusterWithoutDefaults } from "./survey.ts";
 import { isHeldBack } from "./takeover.ts";
 
 /**
@@ -73,7 +74,7 @@ export function createPolicyController(options: PolicyControllerOptions): Contro
       if (key === PLUGINS) return restarts.reconcile(informers.pluginMaps.get({ namespace, name: PLUGIN_MAP }), term);
       await changes.quiet(term.signal);
       const cluster = clusterOf(options, [...informers.nodes.values()], [...informers.nodeStates.values()]);
-      return cluster === undefined ? undefined : pass.run(cluster, term);
+      return cluster === undefined ? undefined : pass.run(await clusterWithoutDefaults(term.client, cluster), term);
     },
   });
 }

@@ -137,8 +137,8 @@ function isTransient(error: unknown): boolean {
  * Whether the desired spec is known, so that it can be compared with the live spec. True if the node has reported its NICs,
  * or if the desired spec is empty.
  */
-function isCompared({ state, spec }: NodePlan): boolean {
-  return state?.nodeNics !== undefined || Object.keys(spec).length === 0;
+function isCompared({ state, spec, isFrozen }: NodePlan): boolean {
+  return !isFrozen && (state?.nodeNics !== undefined || Object.keys(spec).length === 0);
 }
 
 /**

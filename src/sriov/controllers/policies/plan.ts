@@ -1,14 +1,17 @@
 import editDistance from "leven";
-import { equalJson, fieldOf, type JsonObject } from "../../../object/index.ts";
+import { equalJson, fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
 import {
   type Claim,
   errorOfLabels,
   errorOfResourceName,
+  hasUnknownFields,
   matchLabelSelector,
   type NodePolicy,
   type NodePool,
   type OperatorConfig,
   operatorNodeSelector,
+  POLICIES,
+  POOLS,
   poolOf,
   resolveAltNames,
   type SupportedNics,
@@ -50,6 +53,8 @@ export interface NodePlan {
   readonly plugin: PluginConfig | undefined;
   /** Why a part of the spec cannot be computed; undefined if there is no problem. The affected part keeps its live value. */
   readonly problem: string | undefined;
+  /** True if the node stays as it is, because a policy or pool of it has a field that Keelson does not implement. */
+  readonly isFrozen?: true;
   /** Whether the SriovOperatorConfig selects the node. If not, the device plugin is removed from the node. */
   readonly isSelected: boolean;
   /** The node's current entry in the device plugin's ConfigMap. `pluginClaim` says who manages that entry. */
@@ -188,6 +193,11 @@ export function unselected(node: PolicyNode, { states, pluginMap }: PolicyCluste
 function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodePlan {
   const live = unselected(node, inputs);
   const { state } = live;
+  const unsupported = unsupportedOf(live, inputs).join(", ");
+  if (unsupported !== "") {
+    const problem = `it stays as it is, because Keelson does not implement a field of ${unsupported}`;
+    return { ...live, problem, isFrozen: true, isSelected: true };
+  }
   const selects = ({ nodeSelector }: NodePolicy): boolean => selectsNode(nodeSelector, node.labels);
   const policies = inputs.policies.filter(selects);
   const nodeNics = state?.nodeNics;
@@ -213,8 +223,27 @@ function planNode(node: PolicyNode, inputs: Inputs, compute: Computation): NodeP
     plugin = { ...plugin, ...compute({ policies: misnamed, nodeNics, rdmaMode }).plugin, hasResources: false };
   }
   if (inputs.keepsBridges && live.spec.bridges !== undefined) spec = { ...spec, bridges: live.spec.bridges };
+  // Other builds' CRDs have more settings in `system`, and give them defaults.
+  const { rdmaMode: _, ...others } = isJsonObject(live.spec.system) ? live.spec.system : {};
+  if (Object.keys(others).length > 0) spec = { ...spec, system: { ...others, ...(rdmaMode !== "" && { rdmaMode }) } };
   if (state !== undefined && nodeNics === undefined) spec = state.spec;
   return { ...live, spec, plugin, problem, isSelected: true };
+}
+
+/** The policies and pools of a node that have a field that Keelson does not implement. */
+function unsupportedOf(live: NodePlan, { invalid, pools }: Inputs): readonly string[] {
+  const { labels } = live.node;
+  return [
+    ...invalid
+      .filter(
+        (policy) =>
+          hasUnknownFields(policy) && (selectsNode(policy.nodeSelector, labels) || mayHaveConfigured(policy, live)),
+      )
+      .map(({ name }) => `${POLICIES.kind} ${name}`),
+    ...pools
+      .filter((pool) => hasUnknownFields(pool) && matchLabelSelector(pool.nodeSelector, labels) !== false)
+      .map(({ name }) => `${POOLS.kind} ${name}`),
+  ];
 }
 
 /**

@@ -12,6 +12,7 @@ import {
   type NodePolicy,
   type OperatorConfig,
   POLICIES,
+  UNSUPPORTED_FIELD,
 } from "../api/index.ts";
 import { MANAGER } from "./marks.ts";
 import { changedParts, isPluginDifferent, losesPlugin, type NodePlan, type PolicyPlan } from "./plan.ts";
@@ -66,7 +67,7 @@ export class PolicyReporter {
       if (remark !== undefined && !IDLE_REASONS.has(remark.reason))
         warn(remark.reason, aboutPolicy(policy), remark.message);
     for (const node of plan.nodes) {
-      if (node.problem !== undefined) warn("PoolUnclear", aboutState(node), node.problem);
+      if (node.problem !== undefined) warn(reasonOf(node), aboutState(node), node.problem);
     }
     for (const node of held) warn("AwaitsConfirmation", aboutState(node), confirmationNote(node));
     if (plan.configError !== undefined) {
@@ -81,7 +82,7 @@ export class PolicyReporter {
   async applied(node: NodePlan, isHeld: boolean, term: Term): Promise<void> {
     const { state, problem } = node;
     if (state === undefined) return;
-    const text = isHeld ? unapplied("AwaitsConfirmation", confirmationNote(node)) : unapplied("PoolUnclear", problem);
+    const text = isHeld ? unapplied("AwaitsConfirmation", confirmationNote(node)) : unapplied(reasonOf(node), problem);
     if (text === undefined && state.applied === undefined) return;
     await this.#condition.set({ ...state, condition: state.applied }, text ?? APPLIED, term);
   }
@@ -126,6 +127,10 @@ const COUNTS: ConditionText = {
   reason: ACCEPTED,
   message: "the policy applies to the nodes that it selects",
 };
+
+function reasonOf({ isFrozen }: NodePlan): string {
+  return isFrozen ? UNSUPPORTED_FIELD : "PoolUnclear";
+}
 
 function unapplied(reason: string, message: string | undefined): ConditionText | undefined {
   return message === undefined ? undefined : { status: "False", reason, message };

@@ -15,6 +15,7 @@ import {
   parsePolicy,
   parseSupportedNics,
   SUPPORTED_NICS,
+  withoutDefaults,
 } from "../api/index.ts";
 import type { PolicyCluster } from "./plan.ts";
 import { PLUGIN_MAP, projectPluginMap } from "./plugin-map.ts";
@@ -70,5 +71,23 @@ export async function surveyPolicies(
     nics: parseSupportedNics(isJsonObject(nics?.data) ? nics.data : {}),
     pluginMap: map === undefined ? undefined : projectPluginMap(map),
   };
-  return { cluster, nodes: nodes ?? [], states: states ?? [], nicList: nics };
+  return {
+    cluster: await clusterWithoutDefaults(client, cluster, options),
+    nodes: nodes ?? [],
+    states: states ?? [],
+    nicList: nics,
+  };
+}
+
+/** {@link withoutDefaults} for the policies and pools. */
+export async function clusterWithoutDefaults(
+  client: KubeClient,
+  cluster: PolicyCluster,
+  options: RequestOptions = {},
+): Promise<PolicyCluster> {
+  const [policies, pools] = await Promise.all([
+    withoutDefaults(client, POLICIES, cluster.policies, options),
+    withoutDefaults(client, POOLS, cluster.pools, options),
+  ]);
+  return { ...cluster, policies, pools };
 }

@@ -1,11 +1,13 @@
 import {
   type ConditionText,
+  hasUnknownFields,
   isEmptySelector,
   type NodeInterface,
   type NodePolicy,
   parsePfName,
   selectsInterface,
   selectsNode,
+  UNSUPPORTED_FIELD,
 } from "../api/index.ts";
 import { deviceRemarks } from "./devices.ts";
 import type { NodePlan, PolicyPlan } from "./plan.ts";
@@ -46,7 +48,10 @@ export function verdictsOf(plan: PolicyPlan): readonly PolicyVerdict[] {
     };
   };
   return [
-    ...plan.faults.map(({ policy, fault }) => ({ policy, remark: malformed(fault) })),
+    ...plan.faults.map(({ policy, fault }) => ({
+      policy,
+      remark: hasUnknownFields(policy) ? unsupported(fault) : malformed(fault),
+    })),
     ...plan.policies.map((policy) => ({ policy, remark: remarkOn(policy) })),
   ];
 }
@@ -94,6 +99,10 @@ function malformed(fault: string): ConditionText {
     reason: "MalformedPolicy",
     message: `${fault}; until the policy is fixed, nodes keep what it had configured`,
   };
+}
+
+function unsupported(fault: string): ConditionText {
+  return { status: "False", reason: UNSUPPORTED_FIELD, message: `${fault}; until then, its nodes stay as they are` };
 }
 
 function unresolved({ deviceID }: NodePolicy): ConditionText {

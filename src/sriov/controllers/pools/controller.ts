@@ -17,7 +17,6 @@ import {
   describeWrite,
   FINALIZER,
   type OffloadPool,
-  type OffloadStep,
   type OffloadWrite,
   parseOffloadPool,
   planOffload,
@@ -65,9 +64,7 @@ class OffloadKeeper {
     const pool = this.#pools.get(target);
     if (pool === undefined || (pool.isDeleting && !pool.finalizers.includes(FINALIZER.finalizer))) return;
     if (!pool.isDeleting && pool.machineConfigPool !== "") await addFinalizer(client, pool, FINALIZER);
-    const step: OffloadStep = this.#options.hasMachineConfigs
-      ? await planOffload(client, pool, [...this.#pools.values()])
-      : { kind: "none" };
+    const step = await planOffload(client, pool, { ...this.#options, all: [...this.#pools.values()] });
     if (step.kind === "blocked") return this.#complain(pool, step.reason, step.note);
     if (step.kind === "write" && step.isHeld) {
       const note = `${describeWrite(pool, step)}: run "keelson sriov plan", then "keelson sriov confirm"`;

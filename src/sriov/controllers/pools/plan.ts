@@ -5,6 +5,7 @@ import type { Finalizable, FinalizerOptions } from "../../../runtime/index.ts";
 import {
   adoptObject,
   claimOnSpec,
+  errorOfUnknownFields,
   findObject,
   MACHINE_CONFIG_POOLS,
   MACHINE_CONFIGS,
@@ -12,6 +13,10 @@ import {
   manages,
   POOLS,
   textOf,
+  UNSUPPORTED_FIELD,
+  unknownFieldsOf,
+  type WithUnknownFields,
+  withoutDefaults,
 } from "../api/index.ts";
 import { differenceOf, MANAGER, machineConfigName, withOffload } from "./machine-config.ts";
 
@@ -32,7 +37,7 @@ const CONFIG_FIELDS: readonly ManagedPath[] = [
 const MASTERS = "master";
 
 /** The hardware offload fields of a SriovNetworkPoolConfig. */
-export interface OffloadPool extends Finalizable {
+export interface OffloadPool extends Finalizable, WithUnknownFields {
   readonly isDeleting: boolean;
   /** The name of the MachineConfigPool; "" if the pool config does not enable hardware offload. */
   readonly machineConfigPool: string;
@@ -75,6 +80,7 @@ export function parseOffloadPool(object: KubeObject): OffloadPool {
   } = object.metadata;
   const isInherited = finalizers.includes(FINALIZER.finalizer) && !manages(object, MANAGER, FINALIZER_FIELD);
   return {
+    ...unknownFieldsOf(POOLS, object.spec),
     namespace,
     name,
     uid,
@@ -90,9 +96,12 @@ export function parseOffloadPool(object: KubeObject): OffloadPool {
 export async function planOffload(
   client: KubeClient,
   pool: OffloadPool,
-  all: readonly OffloadPool[],
+  { all, hasMachineConfigs }: { readonly all: readonly OffloadPool[]; readonly hasMachineConfigs: boolean },
 ): Promise<OffloadStep> {
   const { machineConfigPool: name, isDeleting, finalizers } = pool;
+  const [unknown] = (await withoutDefaults(client, POOLS, isDeleting ? [] : [pool])).map(errorOfUnknownFields);
+  if (unknown !== undefined) return { kind: "blocked", reason: UNSUPPORTED_FIELD, note: unknown };
+  if (!hasMachineConfigs) return { kind: "none" };
   if (name === "" || name === MASTERS || !/^[-a-z0-9.]+$/.test(name)) {
     const note = `ovsHardwareOffloadConfig.name "${name}" must name a MachineConfigPool other than ${MASTERS}`;
     return name === "" || isDeleting ? { kind: "none" } : { kind: "blocked", reason: "MachineConfigPoolMissing", note };

@@ -22,11 +22,11 @@ export async function previewOffload(
   }: RequestOptions & Pick<OffloadControllerOptions, "namespace" | "hasMachineConfigs">,
 ): Promise<Preview> {
   const client = fencedClient(base, () => {}, signal);
-  const pools = hasMachineConfigs ? (await listObjects(client, POOLS, { namespace })).map(parseOffloadPool) : [];
+  const pools = (await listObjects(client, POOLS, { namespace })).map(parseOffloadPool);
   const problems: Preview["problems"][number][] = [];
   const writes = new Map<string, { readonly pool: OffloadPool; readonly step: OffloadWrite }>();
   for (const pool of pools) {
-    const step = await planOffload(client, pool, pools);
+    const step = await planOffload(client, pool, { all: pools, hasMachineConfigs });
     const object = `MachineConfig ${machineConfigName(pool.machineConfigPool)}`;
     if (step.kind === "blocked") problems.push({ object: `${POOLS.kind} ${pool.name}`, message: step.note });
     // List one write per MachineConfig, even if several pool configs need that MachineConfig. Prefer a write that needs no

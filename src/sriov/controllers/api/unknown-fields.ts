@@ -1,0 +1,112 @@
+// Other builds of the upstream operator have CRDs with more fields. Acting on the rest of such an object would report
+// success for a configuration that nobody asked for, so the object is held.
+import { isKeelsonError } from "../../../errors/index.ts";
+import { type ApiResource, defineResource, type KubeClient, type RequestOptions } from "../../../kube/index.ts";
+import { equalJson, fieldOf, isJsonObject, type JsonObject } from "../../../object/index.ts";
+import { childrenOf, fieldName, schemaOfStep, type ValuePath } from "../../../schema/index.ts";
+import { itemsOf } from "./fields.ts";
+import { listObjects } from "./read.ts";
+import { IB_NETWORKS, OVS_NETWORKS, POLICIES, POOLS, SRIOV_NETWORKS } from "./resources.ts";
+
+/** The reason of the Events and conditions about a held object. */
+export const UNSUPPORTED_FIELD = "UnsupportedField";
+
+/** A field that Keelson does not implement, and that is not empty. */
+export interface UnknownField {
+  readonly path: ValuePath;
+  readonly value: unknown;
+}
+
+/** A parsed policy, pool config or network. */
+export interface WithUnknownFields {
+  readonly unknownFields?: readonly UnknownField[];
+}
+
+/** The fields of an object, or of each item of a list. `true`: Keelson reads or passes on the whole value. */
+interface Shape {
+  readonly [field: string]: Shape | true;
+}
+
+const fields = (names: string): Shape => Object.fromEntries(names.split(" ").map((name) => [name, true]));
+const NETWORK = fields("resourceName networkNamespace capabilities ipam metaPlugins");
+
+const IMPLEMENTED: Shape = {
+  [POLICIES.kind]: {
+    ...fields("resourceName nodeSelector priority mtu numVfs deviceType isRdma needVhostNet linkType"),
+    ...fields("eSwitchMode vdpaType excludeTopology externallyManaged"),
+    nicSelector: fields("vendor deviceID rootDevices pfNames netFilter"),
+    bridge: { ovs: { bridge: true, uplink: fields("interface") } },
+  },
+  [POOLS.kind]: { ...fields("nodeSelector maxUnavailable rdmaMode"), ovsHardwareOffloadConfig: fields("name") },
+  [SRIOV_NETWORKS.kind]: {
+    ...NETWORK,
+    ...fields("vlan vlanQoS vlanProto spoofChk trust linkState minTxRate maxTxRate logLevel logFile"),
+  },
+  [IB_NETWORKS.kind]: { ...NETWORK, linkState: true },
+  [OVS_NETWORKS.kind]: { ...NETWORK, ...fields("bridge interfaceType vlan mtu"), trunk: fields("minID maxID id") },
+};
+
+const CRDS = defineResource("apiextensions.k8s.io/v1", "CustomResourceDefinition", "customresourcedefinitions", {
+  namespaced: false,
+});
+
+/** Finds the unknown fields of a spec. They still include the CRD's defaults: see {@link withoutDefaults}. Pure. */
+export function unknownFieldsOf({ kind }: ApiResource, spec: unknown): WithUnknownFields {
+  const unknownFields = search(spec, IMPLEMENTED[kind], ["spec"]);
+  return unknownFields.length === 0 ? {} : { unknownFields };
+}
+
+function search(value: unknown, shape: Shape | true | undefined, path: ValuePath): readonly UnknownField[] {
+  if (shape === true) return [];
+  if (shape === undefined) return asksNothing(value, undefined) ? [] : [{ path, value }];
+  return childrenOf(value).flatMap(([step, child]) => {
+    const next = typeof step === "number" ? shape : Object.hasOwn(shape, step) ? shape[step] : undefined;
+    return search(child, next, [...path, step]);
+  });
+}
+
+/** Whether a value is empty as Go's `omitempty` means it, is the schema's default, or has only such fields. */
+function asksNothing(value: unknown, schema: JsonObject | undefined): boolean {
+  if (!value || equalJson(value, schema?.default)) return true;
+  if (Array.isArray(value)) return value.length === 0;
+  return (
+    isJsonObject(value) && childrenOf(value).every(([key, child]) => asksNothing(child, schemaOfStep(schema, key)))
+  );
+}
+
+/**
+ * Removes the unknown fields that have their CRD's default. Reads the CRD only if an object has an unknown field. Without
+ * the permission for that, all fields stay.
+ */
+export async function withoutDefaults<T extends WithUnknownFields>(
+  client: KubeClient,
+  resource: ApiResource,
+  objects: readonly T[],
+  options: RequestOptions = {},
+): Promise<readonly T[]> {
+  if (!objects.some(hasUnknownFields)) return objects;
+  const fieldSelector = `metadata.name=${resource.resource}.${resource.group}`;
+  const [crd] = await listObjects(client, CRDS, { ...options, fieldSelector }).catch((error: unknown) => {
+    if (!isKeelsonError(error, "Forbidden")) throw error;
+    return [];
+  });
+  const version = itemsOf(crd?.spec, "versions").find(({ name }) => name === resource.version);
+  const root = fieldOf(version?.schema, "openAPIV3Schema");
+  const isAsked = ({ path, value }: UnknownField): boolean =>
+    !asksNothing(value, path.reduce(schemaOfStep, isJsonObject(root) ? root : undefined));
+  return objects.map((object) => ({ ...object, unknownFields: object.unknownFields?.filter(isAsked) ?? [] }));
+}
+
+export function hasUnknownFields({ unknownFields = [] }: WithUnknownFields): boolean {
+  return unknownFields.length > 0;
+}
+
+export function namesOfUnknownFields({ unknownFields = [] }: WithUnknownFields): string {
+  return unknownFields.map(({ path }) => fieldName(path)).join(", ");
+}
+
+/** Says why the object is held; undefined if it is not. Pure. */
+export function errorOfUnknownFields(object: WithUnknownFields): string | undefined {
+  if (!hasUnknownFields(object)) return undefined;
+  return `Keelson does not implement ${namesOfUnknownFields(object)}: remove that, or use an operator that implements it`;
+}
