@@ -75,7 +75,6 @@ spec:
           annotations:
             summary: "Webhook configurations that stay lifted while their backend is down: {{ $value }}"
             description: "Requests that they cover go unchecked. `keelson status` names them, `keelson retry ADDON` restores them."
-        # Deprecated in favour of KeelsonNotHealthy; kept for Alertmanager routes and silences that name it.
         - alert: KeelsonObjectsNotReady
           expr: sum by (cluster, job, instance, controller, readiness) (keelson_objects{readiness=~"Failed|NotFound|InProgress|Terminating"}) > 0 and on (cluster, job, instance, controller) keelson_leader == 1
           for: 30m
@@ -148,6 +147,22 @@ spec:
           annotations:
             summary: Keelson found drift that no watch event reported ({{ $labels.controller }})
             description: The drift was reverted. Please report this bug with the log line.
+        - alert: KeelsonAddonFailed
+          expr: max by (cluster, job, addon) (keelson_addon_state{state=~"broken|failed",stage!="rolled-back"}) == 1
+          for: 10m
+          labels:
+            severity: warning
+          annotations:
+            summary: Add-on {{ $labels.addon }} has failed
+            description: "`keelson status {{ $labels.addon }}` shows the cause and the next command."
+        - alert: KeelsonAddonNotReady
+          expr: max by (cluster, job, addon) (keelson_addon_state{state="waiting"} or keelson_addon_state{state="progressing",stage!~"paused|waiting"}) == 1
+          for: 15m
+          labels:
+            severity: warning
+          annotations:
+            summary: Add-on {{ $labels.addon }} has not been ready for 15 minutes
+            description: "`keelson status {{ $labels.addon }}` shows the cause."
         - alert: KeelsonAddonRolledBack
           expr: keelson_addon_rolled_back == 1
           labels:

@@ -33,6 +33,7 @@ export type MetricName =
   | "keelson_synced"
   | "keelson_unavailable_kinds"
   | "keelson_problems"
+  | "keelson_addon_state"
   | "keelson_addon_rolled_back"
   | "keelson_addon_waiting"
   | "keelson_artifact_info"
@@ -171,6 +172,11 @@ export const METRICS: Readonly<Record<MetricName, MetricSpec>> = {
     type: "gauge",
     labels: ["controller"],
     help: "Problems in the source: unreadable files, invalid documents, duplicates.",
+  },
+  keelson_addon_state: {
+    type: "gauge",
+    labels: ["controller", "addon", "state", "stage"],
+    help: "1 for each add-on; its labels have the state and stage that the status shows. Leader only.",
   },
   keelson_addon_rolled_back: {
     type: "gauge",

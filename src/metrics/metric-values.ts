@@ -75,6 +75,7 @@ export interface ControllerMetrics extends SetMetrics {
   readonly controller: string;
   readonly isLeading: boolean;
   readonly problems: number;
+  readonly addons?: readonly { readonly name: string; readonly state: string; readonly stage?: string }[] | undefined;
   readonly packages?: readonly PackageMetrics[] | undefined;
   /** The OCI artifact that the manifests are currently read from. */
   readonly artifact?:

@@ -115,6 +115,8 @@ export class Metrics {
     set("keelson_objects_contested", metricValues.conflicts);
     set("keelson_unavailable_kinds", metricValues.unavailableKinds);
     set("keelson_problems", metricValues.problems);
+    for (const { name: addon, state, stage = "current" } of metricValues.addons ?? [])
+      this.#store.set("keelson_addon_state", { controller, addon, state, stage }, 1);
     for (const addon of metricValues.rolledBack ?? [])
       this.#store.set("keelson_addon_rolled_back", { controller, addon }, 1);
     for (const addon of metricValues.waiting ?? []) this.#store.set("keelson_addon_waiting", { controller, addon }, 1);

@@ -300,6 +300,33 @@ tests:
               summary: Add-on dns has waited for a dependency for 30 minutes
               description: Run `keelson status` to see which dependency is not ready.
 
+  - name: one add-on fails, one is not ready, and the others need no alert of that kind
+    interval: 1m
+    input_series:
+      - { series: 'keelson_addon_state{addon="dns",instance="a",state="failed",stage="current"}', values: "1x5 stale" }
+      - { series: 'keelson_addon_state{addon="dns",instance="b",state="broken",stage="failed"}', values: "_x5 1x20" }
+      - { series: 'keelson_addon_state{addon="web",state="waiting",stage="pinned"}', values: "1x20" }
+      - { series: 'keelson_addon_state{addon="cni",state="failed",stage="rolled-back"}', values: "1x20" }
+      - { series: 'keelson_addon_state{addon="logs",state="progressing",stage="paused"}', values: "1x20" }
+      - { series: 'keelson_addon_state{addon="csi",state="ready",stage="current"}', values: "1x20" }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: KeelsonAddonFailed, exp_alerts: [] }
+      - eval_time: 11m
+        alertname: KeelsonAddonFailed
+        exp_alerts:
+          - exp_labels: { severity: warning, addon: dns }
+            exp_annotations:
+              summary: Add-on dns has failed
+              description: "`keelson status dns` shows the cause and the next command."
+      - { eval_time: 14m, alertname: KeelsonAddonNotReady, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: KeelsonAddonNotReady
+        exp_alerts:
+          - exp_labels: { severity: warning, addon: web }
+            exp_annotations:
+              summary: Add-on web has not been ready for 15 minutes
+              description: "`keelson status web` shows the cause."
+
   - name: one add-on stays pinned for a day
     interval: 1m
     input_series:

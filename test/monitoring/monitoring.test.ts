@@ -38,25 +38,23 @@ function declareClusters(): void {
   const fleet = {
     [`keelson_leader{${staging}}`]: 1,
     [`keelson_converged{${staging}}`]: 1,
-    [`keelson_package_state{${staging},package="dns",state="failed"}`]: 1,
+    [`keelson_addon_state{${staging},addon="dns",state="failed",stage="failed"}`]: 1,
     [`keelson_package_chart_info{${staging},package="dns",version="2.0.0"}`]: 1,
-    [`keelson_package_state{${staging},package="flannel",state="current"}`]: 1,
+    [`keelson_addon_state{${staging},addon="flannel",state="ready",stage="current"}`]: 1,
     [`keelson_leader{${follower}}`]: 0,
     [`keelson_converged{${follower}}`]: 0,
-    [`keelson_package_state{${follower},package="dns",state="rendering"}`]: 1,
     [`keelson_leader{${production}}`]: 1,
     [`keelson_converged{${production}}`]: 1,
-    [`keelson_package_state{${production},package="dns",state="current"}`]: 1,
+    [`keelson_addon_state{${production},addon="dns",state="failed",stage="rolled-back"}`]: 1,
     [`keelson_package_chart_info{${production},package="dns",version="1.0.0"}`]: 1,
-    [`keelson_addon_rolled_back{${production},addon="dns"}`]: 1,
   };
-  const rolledBack = '{cluster="production",package="dns",version="1.0.0",state="rolled back"}';
+  const rolledBack = '{cluster="production",addon="dns",version="1.0.0",state="failed",stage="rolled-back"}';
 
-  it("lists each leader's packages with version and state", () => {
+  it("lists each leader's add-ons with version and state", () => {
     const [query = ""] = dashboardQueries({ title });
     const rows = [
-      '{cluster="staging",package="dns",version="2.0.0",state="failed"}',
-      '{cluster="staging",package="flannel",state="current"}',
+      '{cluster="staging",addon="dns",version="2.0.0",state="failed",stage="failed"}',
+      '{cluster="staging",addon="flannel",state="ready",stage="current"}',
       rolledBack,
     ];
 
@@ -87,7 +85,10 @@ function declareClusters(): void {
     const single = Object.entries(fleet)
       .filter(([name]) => name.includes("staging"))
       .map(([name, value]) => [name.replace('cluster="staging",', ""), value]);
-    const rows = ['{package="dns",version="2.0.0",state="failed"}', '{package="flannel",state="current"}'];
+    const rows = [
+      '{addon="dns",version="2.0.0",state="failed",stage="failed"}',
+      '{addon="flannel",state="ready",stage="current"}',
+    ];
 
     expect(evaluate(query, Object.fromEntries(single), rows)).toMatch(/^ok\n/);
   });

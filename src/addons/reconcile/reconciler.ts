@@ -216,6 +216,7 @@ export class AddonController {
     return controllerMetrics({
       parts,
       errors: parts ? errorsOf(parts) : [],
+      status: () => this.view()?.status(),
       leader: elector.state,
       journal: journal?.state,
     });

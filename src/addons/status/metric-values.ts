@@ -7,6 +7,7 @@ import { automaticPins } from "./control-reports.ts";
 import { activeArtifact, newestRevision } from "./source-state.ts";
 import type { StageParts } from "./stages.ts";
 import { problemReports } from "./status.ts";
+import type { StatusReport } from "./status-reports.ts";
 
 /** The metrics before the engine exists. */
 const NOTHING_YET: EngineMetrics = {
@@ -39,6 +40,7 @@ export function controllerMetrics(of: {
   readonly parts: CountedParts | undefined;
   /** See `StatusInput.errors`. */
   readonly errors: readonly string[];
+  readonly status: () => StatusReport | undefined;
   readonly leader: LeaderState;
   readonly journal: JournalState | undefined;
 }): ControllerMetrics {
@@ -50,7 +52,7 @@ export function controllerMetrics(of: {
     isLeading: leader.kind === "leading",
     ...(parts?.engine.metricValues() ?? NOTHING_YET),
     problems: problemReports(parts?.cycle.source?.snapshot, withoutKinds, errors).length,
-    ...(leader.kind === "leading" && parts && leaderMetrics(parts)),
+    ...(leader.kind === "leading" && parts && { ...leaderMetrics(parts), addons: of.status()?.addons }),
     history: parts === undefined ? undefined : historyMetrics(parts, journal),
   };
 }
