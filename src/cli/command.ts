@@ -143,3 +143,11 @@ export const ADDON_OPERAND: Operand = {
 
 /** The flag form of {@link ADDON_OPERAND}. */
 export const ADDON_OPTION: CommandOption = { name: "addon", value: "ADDON", help: "only this add-on" };
+
+/** Selects several clusters, for the commands that only read the status. */
+export const CONTEXTS_OPTION: CommandOption = {
+  name: "contexts",
+  value: "PATTERNS",
+  repeated: true,
+  help: "all clusters whose kubeconfig contexts match: 'prod-*,staging'",
+};

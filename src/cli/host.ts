@@ -22,9 +22,10 @@ export interface Backend {
 
 /**
  * Adds the current command's flags, such as `--context` and `--set`, to the commands that a message suggests. The suggested
- * commands then act on the same cluster and the same add-ons.
+ * commands then act on the same cluster and the same add-ons. `context` is the cluster that the text is about, if the
+ * command reads several.
  */
-export type Suggest = (text: string) => string;
+export type Suggest = (text: string, context?: string) => string;
 
 /** The process interface that commands use: streams, environment and signals. Tests pass a fake. */
 export interface CliHost {

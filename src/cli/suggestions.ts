@@ -70,15 +70,14 @@ function suggestingLog(log: Logger, suggest: Suggest): Logger {
  */
 function suggester(options: SuggesterOptions): Suggest {
   const { args, commands, backend, host } = options;
-  const kept = keptFlags(options);
-  if (kept.length === 0 && host.programName === "keelson") return (text) => text;
+  const given = keptFlags(options);
   const names = commands.flatMap(({ name, operands: [first] }) => [
     ...(first?.words ?? []).map((word) => `${name} ${word}`),
     name,
   ]);
   const suggestion = String.raw`(?<![\w./-])(?<!kubectl )(?:keelson (${names.join("|")})|kubectl (${KUBECTL_VERBS})(?= \S))(?![\w-])`;
   const pattern = new RegExp(`${QUOTED_INPUT}|${suggestion}((?: --confirm [\\w:]+)?)`, "g");
-  const completed = (line: string): string =>
+  const completed = (line: string, kept: readonly KeptFlag[]): string =>
     line.replace(pattern, (match, words: string | undefined, verb: string | undefined, _, at: number) => {
       if (words === undefined && verb === undefined) return match;
       const command = commands.find(({ name }) => name === words?.split(" ")[0]);
@@ -93,7 +92,14 @@ function suggester(options: SuggesterOptions): Suggest {
       const start = command === undefined ? match : match.replace("keelson", host.programName);
       return [start, ...added.map(formatFlag)].join(" ");
     });
-  return (text) => text.replace(/[^\n]+/g, completed);
+  return (text, context) => {
+    const kept =
+      context === undefined
+        ? given
+        : keptFlags({ ...options, args: [args[0] ?? "", "--context", context, ...args.slice(1)] });
+    if (kept.length === 0 && host.programName === "keelson") return text;
+    return text.replace(/[^\n]+/g, (line) => completed(line, kept));
+  };
 }
 
 /**

@@ -52,7 +52,7 @@ export type {
   WriteResult,
 } from "./kube-client.ts";
 export type { KubeReader } from "./kube-reader.ts";
-export { type KubeconfigSources, loadKubeconfig } from "./load-kubeconfig.ts";
+export { type KubeconfigSources, loadContexts, loadKubeconfig } from "./load-kubeconfig.ts";
 export { inOwnNamespace } from "./own-namespace.ts";
 export { ownToken } from "./own-token.ts";
 export { createPlainClient } from "./plain-client.ts";

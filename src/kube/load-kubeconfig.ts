@@ -25,7 +25,44 @@ export interface KubeconfigSources {
  * @throws KeelsonError InvalidKubeconfig, InvalidFlag
  */
 export async function loadKubeconfig(sources: KubeconfigSources): Promise<ClusterConfig> {
-  const { flags, env, home } = sources;
+  const { flags, env } = sources;
+  const { kubeconfig, paths, places, isNamed } = await readKubeconfigs(sources);
+  const selectsEntry = Boolean(flags.context || flags.cluster || flags.user || kubeconfig.currentContext);
+  const inCluster = isNamed || selectsEntry ? undefined : await inClusterConfig(sources);
+  if (inCluster !== undefined) return inCluster;
+  if (places.length === 0 && !flags.server) {
+    throw new KeelsonError(
+      "InvalidKubeconfig",
+      `no kubeconfig: ${paths.join(", ")} does not exist: give --kubeconfig, $KUBECONFIG or --server`,
+    );
+  }
+  return resolveKubeconfig({ kubeconfig, flags, env, place: places.join(", ") || "flags" });
+}
+
+/** Reads the kubeconfig once, and returns for each of its contexts the function that resolves it. */
+export async function loadContexts(
+  sources: KubeconfigSources,
+): Promise<ReadonlyMap<string, () => Promise<ClusterConfig>>> {
+  const { flags, env } = sources;
+  const { kubeconfig, places } = await readKubeconfigs(sources);
+  return new Map(
+    [...kubeconfig.contexts.keys()].map((context) => [
+      context,
+      () => resolveKubeconfig({ kubeconfig, flags: { ...flags, context }, env, place: places.join(", ") }),
+    ]),
+  );
+}
+
+interface Merged {
+  readonly kubeconfig: Kubeconfig;
+  /** The files that were looked for, and those that exist. */
+  readonly paths: readonly string[];
+  readonly places: readonly string[];
+  /** A flag or $KUBECONFIG names the files. */
+  readonly isNamed: boolean;
+}
+
+async function readKubeconfigs({ flags, env, home }: KubeconfigSources): Promise<Merged> {
   const named = flags.kubeconfig ? [flags.kubeconfig] : (env.KUBECONFIG ?? "").split(delimiter).filter(Boolean);
   const paths = named.length > 0 ? named : [join(home, ".kube", "config")];
   const found: Kubeconfig[] = [];
@@ -36,16 +73,5 @@ export async function loadKubeconfig(sources: KubeconfigSources): Promise<Cluste
     found.push(kubeconfig);
     places.push(path);
   }
-  const kubeconfig = mergeKubeconfigs(found);
-  const selectsEntry = Boolean(flags.context || flags.cluster || flags.user || kubeconfig.currentContext);
-  const inCluster = named.length > 0 || selectsEntry ? undefined : await inClusterConfig(sources);
-  if (inCluster !== undefined) return inCluster;
-  if (found.length === 0 && !flags.server) {
-    throw new KeelsonError(
-      "InvalidKubeconfig",
-      `no kubeconfig: ${paths.join(", ")} does not exist: give --kubeconfig, $KUBECONFIG or --server`,
-    );
-  }
-  const place = places.length === 0 ? "flags" : places.join(", ");
-  return resolveKubeconfig({ kubeconfig, flags, env, place });
+  return { kubeconfig: mergeKubeconfigs(found), paths, places, isNamed: named.length > 0 };
 }

@@ -74,8 +74,9 @@ export interface ConnectOptions extends RequestListeners {
 }
 
 /** Loads the configuration of the cluster that the settings and the environment select. */
-export function loadCluster(settings: Settings, { environment: env }: OperationIo): Promise<ClusterConfig> {
-  return loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
+export function loadCluster(settings: Settings, io: OperationIo): Promise<ClusterConfig> {
+  const { environment: env } = io;
+  return io.loadCluster?.() ?? loadKubeconfig({ flags: settings.kubectl, env, home: env.HOME ?? "/" });
 }
 
 /**

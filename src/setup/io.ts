@@ -1,3 +1,4 @@
+import type { ClusterConfig } from "../kube/index.ts";
 import type { Logger } from "../log/index.ts";
 
 /** The environment variables of the process. */
@@ -15,6 +16,8 @@ export interface OperationIo {
   progress(message: string): void;
   /** Calls `listener` when a reload is requested (SIGHUP). Returns a function that unsubscribes. */
   onRescan(listener: () => void): () => void;
+  /** Set if the kubeconfig has been read already, as for each of several contexts. */
+  readonly loadCluster?: () => Promise<ClusterConfig>;
   /** Keelson's version. */
   readonly version: string;
 }

@@ -1,9 +1,17 @@
 import { existsSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import type { StatusReport } from "../../addons/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
 import { isRemote } from "../artifact.ts";
-import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import {
+  ADDON_OPERAND,
+  ADDON_OPTION,
+  type BackedInvocation,
+  CONTEXTS_OPTION,
+  type Command,
+  OUTPUT_OPTION,
+} from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { reportText } from "../print/report-text.ts";
 import type { PrintStatusOptions } from "../print/status.ts";
@@ -16,24 +24,36 @@ export const statusCommand: Command = {
   group: "inspect",
   summary: "show the status of all add-ons, or of one",
   description:
-    "Lists the add-ons with their version and state, failures first, then the cause of each failure with the command that helps, and whether the daemon is running. With ADDON or --all it shows every detail. --watch shows a live view on a terminal; otherwise it prints one line, or with -o json one object, per change.",
+    "Lists the add-ons with their version and state, failures first, then the cause of each failure with the command that helps, and whether the daemon is running. With ADDON or --all it shows every detail. --watch shows a live view on a terminal; otherwise it prints one line, or with -o json one object, per change. --contexts shows the add-ons of several clusters in one table, and with ADDON where its rollout stands.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
     { name: "all", short: "A", help: "show every detail of every add-on, and held prunes with their digests" },
     { name: "watch", short: "w", help: "show changes until interrupted" },
+    CONTEXTS_OPTION,
+    { name: "timeout", value: "DURATION", help: "with --contexts: the time limit for each cluster; default 15s" },
     OUTPUT_OPTION,
   ],
   examples: [
     { args: "status", does: "list the add-ons and the causes of failures" },
     { args: "status calico", does: "show every detail of one add-on" },
     { args: "status --watch", does: "follow the status" },
+    { args: "status --contexts 'prod-*'", does: "compare the add-ons of several clusters" },
   ],
-  exitCodes: [{ code: EXIT.ok, meaning: "a status was found, healthy or not" }],
+  exitCodes: [
+    { code: EXIT.ok, meaning: "a status was found, healthy or not" },
+    { code: EXIT.user, meaning: "with --contexts: a cluster refuses access, or has no status" },
+    { code: EXIT.transient, meaning: "with --contexts: a cluster is unreachable, or has no live leader" },
+  ],
   settings: "status",
   takesDirectory: false,
   async run(invocation) {
     const { operations, settings, io, host, options } = invocation;
+    if (options.has("contexts")) return (await import("../contexts.ts")).statusOfFleet(invocation);
+    if (options.has("timeout"))
+      throw new KeelsonError("InvalidFlag", "--timeout needs --contexts; for one cluster, use --request-timeout", {
+        object: "--timeout",
+      });
     if (options.get("watch") === "true") return watch(invocation);
     const report = await operations.status(settings, io, options.get("addon"));
     const { printReport } = await import("../print/report.ts");

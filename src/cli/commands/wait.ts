@@ -2,13 +2,19 @@ import type { StatusReport } from "../../addons/index.ts";
 import { systemClock, withTimeout } from "../../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { escapeControls } from "../../log/index.ts";
-import { describeRef, type ObjectRef } from "../../object/index.ts";
-import { despiteFailedCheck, lackOfArtifact, parseWanted, rejectionOf, rejectionOfSource } from "../artifact.ts";
-import { ADDON_OPERAND, ADDON_OPTION, type BackedInvocation, type Command, OUTPUT_OPTION } from "../command.ts";
+import type { ObjectRef } from "../../object/index.ts";
+import { despiteFailedCheck, lackOfArtifact, parseWanted, rejectionOf } from "../artifact.ts";
+import {
+  ADDON_OPERAND,
+  ADDON_OPTION,
+  type BackedInvocation,
+  CONTEXTS_OPTION,
+  type Command,
+  OUTPUT_OPTION,
+} from "../command.ts";
 import { Delivered } from "../delivered.ts";
 import { EXIT } from "../exit-codes.ts";
-import { shellQuote } from "../terminal/shell-quote.ts";
-import { countOf, formatPlace } from "../terminal/table.ts";
+import { missing, notHealthy } from "../unmet-condition.ts";
 import { WaitProgress } from "../wait-progress.ts";
 
 /**
@@ -30,7 +36,7 @@ export const waitCommand: Command = {
   group: "inspect",
   summary: "wait until add-ons are in sync or ready",
   description:
-    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus; Pods on lost nodes do not count. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait.",
+    "Waits until the condition has been true for two seconds, for all add-ons or for ADDON. converged: every object is in sync, no file has an error and no prune is held. ready: converged, and every object is ready by the rules of kstatus; Pods on lost nodes do not count. If the daemon's files come from ConfigMaps, it also waits until the daemon has read their current content. It reads the status that the daemon writes; without a daemon, use keelson apply --wait. With --contexts it waits for all those clusters at once, each of which needs a live leader, and then shows them in one table.",
   operands: [ADDON_OPERAND],
   options: [
     ADDON_OPTION,
@@ -50,12 +56,14 @@ export const waitCommand: Command = {
       help: "how long the condition must last, in addition to --timeout; default 2s",
     },
     { name: "timeout", value: "DURATION", fallback: "5m", help: "maximum time to wait: 30s, 5m" },
+    CONTEXTS_OPTION,
     OUTPUT_OPTION,
   ],
   examples: [
     { args: "wait --for ready --timeout 5m", does: "in a script, after a change" },
     { args: "wait --for-source addons/", does: "after addons/ was copied to the nodes" },
     { args: "wait --commit 4f2a9c1", does: "after git push" },
+    { args: "wait --commit 4f2a9c1 --contexts 'prod-*'", does: "until all production clusters run it" },
     { args: "wait --digest $DIGEST --stable 10m", does: "before an artifact goes to the next stage" },
   ],
   exitCodes: [
@@ -69,27 +77,36 @@ export const waitCommand: Command = {
   settings: "status",
   takesDirectory: false,
   async run(invocation) {
-    const { io, host, options, durationMs } = invocation;
-    const timeoutMs = durationMs("--timeout", options.get("timeout") ?? "5m");
-    const stableMs = durationMs("--stable", options.get("stable") ?? "0");
-    const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
-    const report = await wait.within(timeoutMs);
-    if (report !== undefined) {
-      const { printReport } = await import("../print/report.ts");
-      const { printStatus } = await import("../print/status.ts");
-      printReport(host, options, { report, print: printStatus });
-      for (const note of wait.lostNodes) host.stderr.write(`keelson: ${escapeControls(note)}\n`);
-      return EXIT.ok;
-    }
-    if (io.signal.aborted) return EXIT.transient;
-    const lacking = await wait.describeTimeout().catch((error: unknown) => {
-      if (!isOutage(error)) throw error;
-      return error.message;
-    });
-    const message = `not ${wait.isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
-    throw new KeelsonError("Timeout", message);
+    const { host, options } = invocation;
+    if (options.has("contexts")) return (await import("../contexts.ts")).waitForFleet(invocation, waitFor);
+    const report = await waitFor(invocation);
+    if (report === undefined) return EXIT.transient;
+    const { printReport } = await import("../print/report.ts");
+    const { printStatus } = await import("../print/status.ts");
+    printReport(host, options, { report, print: printStatus });
+    return EXIT.ok;
   },
 };
+
+/** Resolves to the status that meets the condition, or to undefined after an interruption. Throws after the timeout. */
+async function waitFor(invocation: BackedInvocation): Promise<StatusReport | undefined> {
+  const { io, host, options, durationMs } = invocation;
+  const timeoutMs = durationMs("--timeout", options.get("timeout") ?? "5m");
+  const stableMs = durationMs("--stable", options.get("stable") ?? "0");
+  const wait = new Wait(invocation, Math.max(STEADY_MS, stableMs));
+  const report = await wait.within(timeoutMs);
+  if (report !== undefined) {
+    host.progress.clear();
+    for (const note of wait.lostNodes) host.stderr.write(`keelson: ${escapeControls(note)}\n`);
+  }
+  if (report !== undefined || io.signal.aborted) return report;
+  const lacking = await wait.describeTimeout().catch((error: unknown) => {
+    if (!isOutage(error)) throw error;
+    return error.message;
+  });
+  const message = `not ${wait.isReady ? "ready" : "converged"} within ${options.get("timeout")}: ${lacking}`;
+  throw new KeelsonError("Timeout", message);
+}
 
 /** Tracks the condition that `keelson wait` waits for, and the latest status received. */
 class Wait {
@@ -306,65 +323,4 @@ function unreadyWorkloads({
   const isComplete = unready.length > 0 && unready.length === (summary.desired ?? 0) - (summary.ready ?? 0);
   if (healthy || !isComplete || upgrades.some(({ reason }) => reason !== undefined)) return undefined;
   return unready.every(({ group }) => group === "apps") ? unready : undefined;
-}
-
-/** Describes the unmet condition; undefined if it is met. */
-function missing(report: StatusReport, isReady: boolean): string | undefined {
-  if (!report.asDeclared) return whyNotInSync(report);
-  const rejection = rejectionOfSource(report);
-  if (rejection !== undefined) return rejection;
-  if (report.overrides?.changing !== undefined) return `${report.overrides.changing} is changing`;
-  return isReady && !report.healthy ? notHealthy(report) : undefined;
-}
-
-function whyNotInSync(report: StatusReport): string {
-  const { phase, summary, objects } = report;
-  const count = (name: string): number => summary[name] ?? 0;
-  if (phase === "starting") return "the daemon is starting";
-  const [first] = objects.filter(({ state }) => state !== "omitted");
-  if (count("failed") + count("blocked") + count("fighting") > 0)
-    return `${first?.object.kind} ${first?.object.name} ${first?.state}: ${first?.message}${seeStatus(first?.addon)}`;
-  const [problem] = report.problems;
-  if (problem !== undefined)
-    return problem.file === "" ? problem.message : `${formatPlace(problem)}: ${problem.message}`;
-  const pin = report.pins?.find(({ automatic }) => automatic);
-  if (pin !== undefined) return `${pin.addon} was rolled back: ${pin.reason}`;
-  const [wait] = report.dependencies ?? [];
-  if (wait !== undefined) return `${wait.addon} waits for ${wait.after.join(", ")}: ${wait.reason}`;
-  if (count("held") > 0) return `${countOf(count("held"), "delete")} held: see keelson status`;
-  const upgrade = upgradeUnderWay(report);
-  if (upgrade !== undefined) return upgrade;
-  const skipped = objects.find(({ state }) => state === "omitted");
-  if (phase === "degraded" && skipped !== undefined) return `${formatPlace(skipped)}: ${skipped.message}`;
-  if (count("desired") === 0) return objects[0]?.message ?? report.message ?? "no objects have been applied";
-  const [removed] = count("converged") === count("desired") ? (report.held?.waiting ?? []) : [];
-  if (removed !== undefined) return `the deletion of ${describeRef(removed.object)} waits: ${removed.reason}`;
-  return `${count("converged")} of ${count("desired")} are in sync`;
-}
-
-/**
- * Describes an upgrade that is in progress, if any. Keelson may still be rendering an add-on or running one of its hooks,
- * even though all of the add-on's objects are in sync.
- */
-function upgradeUnderWay({ addons = [] }: StatusReport): string | undefined {
-  const addon = addons.find(
-    ({ stage = "current", asDeclared }) =>
-      !asDeclared && !["current", "pinned", "unmanaged", "lagging"].includes(stage),
-  );
-  if (addon === undefined) return undefined;
-  const { name, stage, message = "being rendered" } = addon;
-  return stage === "failed"
-    ? `${name} has failed: ${message}${seeStatus(name)}`
-    : `${name} is ${message}${addon.next ? seeStatus(name) : ""}`;
-}
-
-function seeStatus(addon: string | undefined): string {
-  return addon === undefined ? "" : `; see keelson status ${shellQuote(addon)}`;
-}
-
-function notHealthy({ summary, files = [], advice = [] }: StatusReport): string {
-  const [unready] = files.flatMap((file) => file.unready ?? []);
-  const { object, message, why = message } = unready ?? {};
-  const first = object === undefined ? "" : `: ${object.kind} ${object.name}: ${why}`;
-  return [`${summary.ready ?? 0} of ${summary.desired ?? 0} are ready${first}`, ...advice].join("\n");
 }

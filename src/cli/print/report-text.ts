@@ -17,6 +17,7 @@ const MESSAGE_FIELDS: ReadonlySet<string> = new Set([
   "reason",
   "refused",
   "remedy",
+  "unmet",
   "warnings",
 ]);
 /**

@@ -46,6 +46,15 @@ export async function status(settings: Settings, io: OperationIo, addon?: string
   });
 }
 
+/** The same for the whole set, without the explanations that need further requests. */
+export function storedStatusView(settings: Settings, io: OperationIo): Promise<StatusView> {
+  return withClient(settings, io, async (client) => {
+    const stored = await findStatus({ client, set: settings.set, signal: io.signal });
+    const report = required(stored);
+    return { ...report, daemon: await daemonReport(client, { names: stored.names, report, signal: io.signal }) };
+  });
+}
+
 /** Adds to a status the reasons why Pods do not start. */
 export function explainStatus(settings: Settings, report: StatusReport, io: OperationIo): Promise<StatusReport> {
   return withClient(settings, io, (client) => explain(client, report, io.signal));
@@ -96,7 +105,7 @@ export async function watchStatus(
         const text = own?.data[STATUS_KEY];
         try {
           const report = text === undefined ? undefined : parseStatus(text, names).report;
-          if (onStatus(report && selected(report, addon))) end.abort();
+          if (onStatus(report && selectedStatus(report, addon))) end.abort();
         } catch (error) {
           failure = error;
           end.abort();
@@ -112,7 +121,7 @@ export async function watchStatus(
 }
 
 /** The status of one add-on, or of the set. Undefined if the add-on is not in the status yet, as when it was just added. */
-function selected(report: StatusReport, addon: string | undefined): StatusReport | undefined {
+export function selectedStatus(report: StatusReport, addon: string | undefined): StatusReport | undefined {
   if (addon === undefined) return report;
   return findAddon(listedName(report, addon), addonsIn(report)) === undefined
     ? undefined
