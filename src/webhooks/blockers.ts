@@ -1,5 +1,5 @@
 // Mirrors k8s.io/apiserver/pkg/admission/plugin/webhook. `matchPolicy` is left out: it matters only for a resource that is
-// served in several versions, and Pods, ConfigMaps, Secrets and Leases have one.
+// served in several versions, and those that a rescue writes have one.
 
 import { fieldOf, isJsonObject } from "../object/index.ts";
 import { itemsOf, type Webhook } from "./configuration.ts";
@@ -7,12 +7,13 @@ import { itemsOf, type Webhook } from "./configuration.ts";
 /** Labels, by key. */
 export type Labels = Readonly<Record<string, unknown>>;
 
-/** A write of a namespaced object of version `v1`, as admission sees it. */
+/** A write of an object of version `v1`, as admission sees it. */
 export interface Write {
   readonly group: string;
-  /** The plural name: `pods`. */
+  /** The plural name, with any subresource: `pods`, `nodes/status`. */
   readonly resource: string;
   readonly operation: "CREATE" | "UPDATE";
+  /** Empty for a cluster-scoped object other than a Namespace. No `namespaceSelector` exempts that. */
   readonly namespace: string;
   readonly labels: Labels;
 }
@@ -39,7 +40,7 @@ export function blockersOf(
   const called = webhooks.filter(
     (webhook) =>
       hasRuleFor(webhook, write) &&
-      selects(webhook.namespaceSelector, ofNamespace) &&
+      (write.namespace === "" || selects(webhook.namespaceSelector, ofNamespace)) &&
       selects(webhook.objectSelector, write.labels),
   );
   const ignored = called.filter(({ failsClosed }) => !failsClosed);
@@ -66,18 +67,19 @@ function tooSlow(webhooks: readonly Webhook[]): readonly Webhook[] {
 }
 
 /** Whether a webhook's rules cover a write, whatever its selectors say. */
-export function hasRuleFor({ rules }: Webhook, write: Pick<Write, "group" | "resource" | "operation">): boolean {
-  const { group, resource, operation } = write;
+export function hasRuleFor({ rules }: Webhook, write: Omit<Write, "labels">): boolean {
+  const { group, resource, operation, namespace } = write;
+  const [name, subresource] = resource.split("/");
   return rules.some((rule) => {
     const has = (field: string, ...accepted: readonly string[]): boolean =>
       accepted.some((value) => itemsOf(fieldOf(rule, field)).includes(value));
     return (
-      fieldOf(rule, "scope") !== "Cluster" &&
+      fieldOf(rule, "scope") !== (namespace === "" ? "Namespaced" : "Cluster") &&
       has("operations", "*", operation) &&
       has("apiGroups", "*", group) &&
       has("apiVersions", "*", "v1") &&
       // The API server takes `pods/*` to include `pods` itself.
-      has("resources", "*", "*/*", resource, `${resource}/*`)
+      has("resources", subresource === undefined ? "*" : `*/${subresource}`, "*/*", resource, `${name}/*`)
     );
   });
 }

@@ -19,8 +19,9 @@ const OWN: readonly OwnWrite[] = [
     labels: {},
   },
 ];
-const EVERYTHING = { rules: [rule("*")] };
-const ALL = ["network", "state", "lease"];
+const EVERYTHING = { rules: [rule("*/*")] };
+const CLUSTER = ["node", "node", "node", "rollback", "rollback"];
+const ALL = ["network", "state", "lease", ...CLUSTER];
 
 const policy = (fields = {}): KubeObject => configuration("policy", [hook("p", fields)]);
 const blockedBy = (...objects: readonly KubeObject[]): readonly string[] =>
@@ -30,7 +31,7 @@ const warningsOf = (...objects: readonly KubeObject[]): readonly string[] =>
 
 describe("the cycles of webhooks", () => {
   it.each<[string, readonly KubeObject[], readonly string[]]>([
-    ["on the Pod network", BACKEND, ["network", "backend", "state", "lease"]],
+    ["on the Pod network", BACKEND, ["network", "backend", "state", "lease", ...CLUSTER]],
     ["that is unknown", [], ALL],
     ["on the host network", [policyService("p"), workload("Deployment", "p/policy", HOST)], ["backend"]],
     ["that is a host-network DaemonSet", [policyService("p"), workload("DaemonSet", "p/policy", HOST)], ["backend"]],
@@ -95,8 +96,21 @@ describe("the cycles of webhooks", () => {
     expect(warning).toMatch(
       /Configuration policy .*Service p\/policy.*DaemonSet net\/cni.*Deployment p\/policy.*keelson-system.*Lease.*leadership/,
     );
-    expect(warningsOf(policy({ ...EVERYTHING, namespaceSelector }), ...BACKEND)).toEqual([]);
-    expect(warningsOf(policy({ ...EVERYTHING, namespaceSelector: within("apps") }), ...BACKEND)).toEqual([]);
+    const rules = [{ ...rule("*/*"), scope: "Namespaced" }];
+    expect(warning).toContain("set scope: Namespaced");
+    expect(warningsOf(policy({ rules, namespaceSelector }), ...BACKEND)).toEqual([]);
+    expect(warningsOf(policy({ rules, namespaceSelector: within("apps") }), ...BACKEND)).toEqual([]);
+  });
+
+  it.each([
+    ["*", "nodes, clusterroles, clusterrolebindings,"],
+    ["nodes/*", "nodes, nodes/status,"],
+    ["*/status", "nodes/status,"],
+  ])("include the cluster-scoped writes that %s covers in spite of a namespaceSelector", (resource, covered) => {
+    const [warning] = warningsOf(policy({ rules: [rule(resource)], namespaceSelector: within("apps") }), ...BACKEND);
+
+    expect(warning).toContain(`from covering ${covered} which`);
+    expect(warning).not.toContain("add to its namespaceSelector");
   });
 
   it.each([null, "text", [null, 1], [{ rules: "all", clientConfig: { service: [] } }]])(

@@ -9,9 +9,10 @@ export interface OwnWrite extends Write {
   readonly purpose: "state" | "lease";
 }
 
-/** A write that is needed to end an outage: Keelson's own, or a Pod of the nodes' network or of the webhook's backend. */
+/** A write that is needed to end an outage: Keelson's own, a node's, a rollback's, or a Pod of the nodes' network or of the webhook's backend. */
 export type NeededWrite =
   | OwnWrite
+  | (Write & { readonly purpose: "node" | "rollback" })
   | (Write & { readonly purpose: "network" | "backend"; readonly workload: ObjectRef });
 
 /** A webhook that, while its backend is down, refuses writes that this backend needs in order to return. */
@@ -20,7 +21,21 @@ export interface Cycle {
   readonly blocked: readonly (NeededWrite & { readonly isCertain: boolean })[];
 }
 
-const NEW_POD = { group: "", resource: "pods", operation: "CREATE" } as const;
+const NEW_POD = { group: "", resource: "pods", operation: "CREATE", namespace: "default" } as const;
+const UPDATE = { operation: "UPDATE", namespace: "", labels: {} } as const;
+
+/** A node takes Pods again once it has renewed its Lease, reported that it is ready, and lost its taints. */
+const OF_NODES: readonly NeededWrite[] = [
+  { ...UPDATE, purpose: "node", group: "", resource: "nodes" },
+  { ...UPDATE, purpose: "node", group: "", resource: "nodes/status" },
+  { ...UPDATE, purpose: "node", group: "coordination.k8s.io", resource: "leases", namespace: "kube-node-lease" },
+];
+
+/** The cluster-scoped objects that the rollback of a network plugin writes. */
+const OF_ROLLBACK: readonly NeededWrite[] = [
+  { ...UPDATE, purpose: "rollback", group: "rbac.authorization.k8s.io", resource: "clusterroles" },
+  { ...UPDATE, purpose: "rollback", group: "rbac.authorization.k8s.io", resource: "clusterrolebindings" },
+];
 
 /** The write by which a workload gets a Pod. */
 export function podsOf(workload: KubeObject): Write {
@@ -44,7 +59,10 @@ export function mayMatter({ apiVersion, kind }: Pick<KubeObject, "apiVersion" | 
 export function suspectsIn(objects: readonly KubeObject[], own: readonly OwnWrite[]): readonly Webhook[] {
   return objects
     .flatMap(webhooksIn)
-    .filter((webhook) => webhook.service && [NEW_POD, ...own].some((write) => hasRuleFor(webhook, write)));
+    .filter(
+      (webhook) =>
+        webhook.service && [NEW_POD, ...own, ...OF_NODES, ...OF_ROLLBACK].some((write) => hasRuleFor(webhook, write)),
+    );
 }
 
 /**
@@ -62,7 +80,8 @@ export function findCycles(objects: readonly KubeObject[], own: readonly OwnWrit
     const needed = [
       ...(isOnPodNetwork ? daemonSets.filter((each) => !workloads.includes(each)).map(podsFor("network")) : []),
       ...workloads.map(podsFor("backend")),
-      ...(isOnPodNetwork ? own : []),
+      ...(isOnPodNetwork ? [...own, ...OF_NODES] : []),
+      ...(isOnPodNetwork && daemonSets.length > 0 ? OF_ROLLBACK : []),
     ];
     // The webhooks that are down together with this one, and whose timeouts therefore add to its own.
     const down = isOnPodNetwork ? onPodNetwork : suspects.filter((other) => hasSameBackend(other, webhook));

@@ -139,6 +139,41 @@ export function declareMatching(plane: GetControlPlane): void {
     expect(Math.min(outcomes.refused, outcomes.admitted)).toBeGreaterThan(20);
   }, 300_000);
 
+  it("finds the webhooks that refuse a Node's update, whatever their namespaceSelector says", async () => {
+    const client = await clientOf(plane(), "admin");
+    const admin = new Admin(client);
+    const labels = { matching: "" };
+    const node = labelled(clusterObject("v1", "Node", "matching"), labels);
+    await admin.apply(pathOf(node), node, "test");
+    const refuserOf = async (subresource: string): Promise<string | undefined> => {
+      const body = JSON.stringify({ ...node, metadata: { ...node.metadata, annotations: { a: "b" } } });
+      return client.raw("PUT", `${pathOf(node)}${subresource}?dryRun=All`, { body, once: true }).then(
+        () => undefined,
+        (error: unknown) => unreachableWebhookIn(messageOf(error)) ?? messageOf(error),
+      );
+    };
+
+    for (const [resource, scope] of [["*"], ["*/status"], ["nodes/*", "Cluster"], ["*/*", "Namespaced"]]) {
+      const selectors = { namespaceSelector: { matchLabels: { none: "" } }, objectSelector: { matchLabels: labels } };
+      const object = configuration("nodes", [
+        hook("match-a", { ...selectors, rules: [{ ...rule(resource!), scope }] }),
+      ]);
+      await admin.apply(pathOf(object), object, "test");
+      const expected = ["nodes", "nodes/status"].map(
+        (each) =>
+          blockersOf(webhooksIn(object), { group: "", resource: each, operation: "UPDATE", namespace: "", labels })[0]
+            ?.webhook.name,
+      );
+      await eventually(`${resource} is active`, async () =>
+        expect([await refuserOf(""), await refuserOf("/status")]).toEqual(expected),
+      );
+    }
+
+    await admin.delete(pathOf(configuration("nodes", [])));
+    await admin.delete(pathOf(node));
+    client.close();
+  });
+
   it("knows the label keys that controllers give to Pods", async () => {
     const workloads = ["Deployment", "DaemonSet", "StatefulSet"].map((kind) =>
       workload(kind, `labels/${kind.toLowerCase()}`),
