@@ -107,6 +107,22 @@ describeWithControlPlane("packages of charts", (plane) => {
       SLOW,
     );
 
+  it("labels a chart's Namespace before the first hook of an installation and of an upgrade", async () => {
+    const { start, hook, finish, has, upgrade } = fixture("labelled");
+    const own = '---\napiVersion: v1\nkind: Namespace\nmetadata: {name: labelled, labels: {v: "{{ .Values.v }}"}}\n';
+    const label = async () => (await admin.find("/api/v1/namespaces/labelled")).metadata.labels.v;
+    const daemon = await start(VALUE + own + job("first", "pre-install") + job("next", "pre-upgrade"));
+    await hook("first");
+    expect(await label()).toBe("1");
+    await finish("first");
+    await has("a", "1");
+
+    upgrade(daemon, "2");
+
+    await hook("next");
+    expect(await label()).toBe("2");
+  });
+
   it("restarts, moves and rolls back without Helm, and generates nothing for that", async () => {
     const { start, restart, upgrade, has, value, configMaps } = fixture("stored");
     const first = await start(VALUE + GENERATED);

@@ -1,7 +1,14 @@
 // Builds the engine's input from the state. Pure.
 import type { ChartRelease, Declared, DesiredInput } from "../../engine/index.ts";
 import { addonOf, type ManifestObject, ownedBy } from "../../manifest/index.ts";
-import { digestOf, type KubeObject, parseJson, stringifyJson, UNSAVED_ANNOTATION } from "../../object/index.ts";
+import {
+  digestOf,
+  type KubeObject,
+  parseJson,
+  parseRefKey,
+  stringifyJson,
+  UNSAVED_ANNOTATION,
+} from "../../object/index.ts";
 import { isFromCrds, missingNamespaces } from "../../source/index.ts";
 import {
   type Addon,
@@ -97,7 +104,7 @@ export function declare(manifest: ManifestObject, restored?: Declared["restored"
   return { manifest, mode: treatment.kind === "declared" ? treatment.mode : "Reconcile", restored };
 }
 
-/** The `crds/` of a render whose pre hooks have begun. Those hooks need them, as under Helm. */
+/** The objects that the pre hooks of a render need, once those have begun. */
 function earlyMembers(situation: Situation, subject: Named): readonly (readonly [string, Member])[] {
   const { name, addon } = subject;
   if (!hasBegunHooks(addon) || pinOf(situation, name) !== undefined) return [];
@@ -105,8 +112,15 @@ function earlyMembers(situation: Situation, subject: Named): readonly (readonly 
   if (version?.render !== addon.next) return [];
   const isOwn = (key: string): boolean => (situation.state.inventory.get(key)?.addon ?? name) === name;
   return [...(version?.manifests.members ?? [])].filter(
-    ([key, { file }]) => isFromCrds({ origin: { file } }) && isOwn(key),
+    ([key, member]) => precedesHooks(addon, key, member) && isOwn(key),
   );
+}
+
+/** Hooks need a chart's `crds/`, as under Helm, and the labels of the Namespaces in which they run. */
+export function precedesHooks(addon: Addon, key: string, { file, role, error }: Member): boolean {
+  if (role !== "namespace") return isFromCrds({ origin: { file } });
+  const places = [renderOf(addon, addon.next)?.details, ...(addon.hookObjects ?? [])];
+  return error === undefined && places.some((each) => each?.namespace === parseRefKey(key).name);
 }
 
 function hasBegunHooks({ next, attempt }: Addon): boolean {

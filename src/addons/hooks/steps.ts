@@ -5,7 +5,7 @@ import { isAborted, KeelsonError, messageOf } from "../../errors/index.ts";
 import type { Render } from "../../history/index.ts";
 import { identityOf, type ManifestObject } from "../../manifest/index.ts";
 import { refKey, SecretMask } from "../../object/index.ts";
-import { isFromCrds } from "../../source/index.ts";
+import { precedesHooks } from "../cycle/desired.ts";
 import {
   type Addon,
   type Attempt,
@@ -119,17 +119,21 @@ function isActiveSettled({ ports: { view, engine } }: Subject, addon: Addon): bo
   );
 }
 
-/** Whether the render's `crds/` and its Namespace are applied. */
+/** Whether the render's `crds/` and the Namespaces of its hooks are applied. */
 function hasPrerequisites({ name, ports: { view, engine } }: Subject, attempt: Attempt): boolean {
   const addon = view.state.addons.get(name);
   if (addon === undefined || isTakeOver(addon, attempt)) return true;
   const render = renderOf(addon, attempt.render);
-  const crds = [...(render?.manifests.members ?? [])].filter(([, origin]) => isFromCrds({ origin }));
-  const rows = crds.flatMap(([key]) => view.rowOf(key) ?? []);
+  const early = [...(render?.manifests.members ?? [])].filter(([key, member]) => precedesHooks(addon, key, member));
+  const rows = early.flatMap(([key]) => view.rowOf(key) ?? []);
   const namespace = engine.object(
     refKey({ group: "", kind: "Namespace", namespace: "", name: render?.details?.namespace ?? "" }),
   );
-  return view.isDeclared && rows.every(isWritten) && isWrittenOrStuck(namespace);
+  return (
+    view.isDeclared &&
+    rows.every((row) => (row.desired?.ref.kind === "Namespace" ? isWrittenOrStuck(row) : isWritten(row))) &&
+    isWrittenOrStuck(namespace)
+  );
 }
 
 async function start(context: StepContext, hook: Hook): Promise<void> {
