@@ -5,9 +5,11 @@ import {
   detach,
   groupVersionKindOf,
   type ObjectRef,
+  parseRefKey,
   RECREATE_ANNOTATION,
   refKey,
 } from "../object/index.ts";
+import { announces } from "./definitions.ts";
 import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 
@@ -216,7 +218,10 @@ function resourcesOf({ objects }: DesiredSet): readonly ApiResource[] {
 
 /** A kind may have become served, or stopped being so, since the source was resolved. */
 function lastingRemarks({ remarks }: DesiredSet, objects: DesiredSet["objects"]): readonly SetRemark[] {
-  return remarks.filter(({ code, key }) => code !== "NoMatch" || !objects.has(key));
+  // The key of an unserved object has a namespace, which it loses if its kind turns out to be cluster-scoped.
+  const isPlaced = (key: string): boolean =>
+    objects.has(key) || objects.has(refKey({ ...parseRefKey(key), namespace: "" }));
+  return remarks.filter(({ code, key }) => code !== "NoMatch" || !isPlaced(key));
 }
 
 function newRemarks(remarks: readonly SetRemark[], offered: DesiredSet): readonly SetRemark[] {
@@ -273,16 +278,10 @@ function placeObjects(
   return { objects, shadowed };
 }
 
-/**
- * Whether a CRD in the same set defines the object's API group. If so, the object's kind is expected to be served once that
- * CRD is applied, and no error is reported.
- */
+/** Whether another object of the set adds the object's kind, so that no error is reported. */
 function isDefinedIn(objects: ReadonlyMap<string, DesiredObject>, key: string): boolean {
-  const group = objects.get(key)?.ref.group;
-  if (group === undefined || group === "") return false;
-  for (const { ref } of objects.values()) {
-    if (ref.kind === "CustomResourceDefinition" && ref.name.endsWith(`.${group}`)) return true;
-  }
+  const ref = objects.get(key)?.ref;
+  for (const { manifest } of objects.values()) if (ref !== undefined && announces(manifest, ref)) return true;
   return false;
 }
 

@@ -31,7 +31,7 @@ export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
 export { readinessIn } from "./decide.ts";
-export { writesResourceOf } from "./definitions.ts";
+export { announces, CONSTRAINTS, writesResourceOf } from "./definitions.ts";
 export type {
   Declared,
   DesiredInput,

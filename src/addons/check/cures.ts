@@ -1,6 +1,6 @@
 // Which other change may make the API server accept an object that it rejects now. In doubt a change counts, because the
 // check must not block a commit that would succeed. Pure.
-import { type DesiredObject, serviceAddresses, takenAddress } from "../../engine/index.ts";
+import { announces, CONSTRAINTS, type DesiredObject, serviceAddresses, takenAddress } from "../../engine/index.ts";
 import type { KeelsonError } from "../../errors/index.ts";
 import { refusalOf } from "../../kube/index.ts";
 import { type ManifestObject, treeOf } from "../../manifest/index.ts";
@@ -82,6 +82,11 @@ export function defines(manifest: ManifestObject | undefined, { group, kind }: G
 
 /** Whether the version has something that may add a kind: an API server, a controller that may write CRDs, or its input. */
 export function mayAddKind(subject: Subject): boolean {
+  const { desired, siblings, suppliers } = subject;
+  if (desired.ref.group === CONSTRAINTS)
+    return [...siblings, ...suppliers.flatMap(({ manifest }) => manifest ?? [])].some((each) =>
+      announces(each, desired.ref),
+    );
   const isServer = ({ ref: { kind, name } }: Supplier): boolean =>
     kind === "APIService" && name.endsWith(`.${subject.desired.ref.group}`);
   return subject.suppliers.some(isServer) || inputsOf(subject).length > 0 || runsCrdWriter(subject);

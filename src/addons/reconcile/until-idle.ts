@@ -1,7 +1,7 @@
 // Decides when `keelson apply` has finished: when the reconcile loop has no work left, or the remaining work is waiting for
 // an action outside Keelson.
 import { type Clock, formatDuration } from "../../async/index.ts";
-import type { DesiredSet } from "../../engine/index.ts";
+import { announces, type DesiredSet } from "../../engine/index.ts";
 import type { ChangeLog } from "../../log/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import { isChanging } from "../decide/index.ts";
@@ -113,11 +113,9 @@ function isWorthWaiting({ packages, health }: SetParts, { changeLog, limitMs, aw
   return health.unreadyAddons().some(({ isTemporary }) => isTemporary);
 }
 
-/** Whether a desired object is waiting for a CRD that is also among the desired objects. */
+/** Whether a desired object is waiting for a CRD that another one declares or brings about. */
 function awaitsOwnCrd({ objects }: DesiredSet): boolean {
   const all = [...objects.values()];
-  const groups = new Set(all.filter(({ resource }) => resource === undefined).map(({ ref }) => ref.group));
-  return all.some(
-    ({ ref: { kind, name } }) => kind === "CustomResourceDefinition" && groups.has(name.slice(name.indexOf(".") + 1)),
-  );
+  const unserved = all.filter(({ resource }) => resource === undefined);
+  return unserved.some(({ ref }) => all.some(({ manifest }) => announces(manifest, ref)));
 }
