@@ -145,6 +145,7 @@ export class Objects {
     const hasNews =
       before?.readiness !== live.readiness ||
       before?.unready !== live.unready ||
+      before?.inferred !== live.inferred ||
       before?.pods?.generation !== live.pods?.generation ||
       before?.pods?.outdated !== live.pods?.outdated;
     if (isKnown && hasNews) this.#ports.onStatus();

@@ -5,7 +5,7 @@
  * GitOps tools.
  *
  * Invariants: the code is pure and uses no clock, so the same object always has the same readiness; an unknown kind without
- * conditions is Current as soon as it exists.
+ * conditions is Current as soon as it exists, unless its phase says that it has failed.
  *
  * `why-unready.ts` explains why a workload's Pods do not start, from data that the caller has read.
  *
@@ -14,6 +14,7 @@
 
 export { conditionOf } from "./fields.ts";
 export { mountsCniDirectory, type NodeFacts, nodeFacts, usesHostNetwork } from "./node-facts.ts";
+export { operatorRulesOf } from "./operator-kinds.ts";
 export { type Pace, paceOf } from "./pace.ts";
 export {
   lostSince,

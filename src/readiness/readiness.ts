@@ -9,6 +9,7 @@ import {
   serviceReadiness,
   volumeReadiness,
 } from "./cluster-kinds.ts";
+import { inferredReadiness } from "./custom-resources.ts";
 import { conditionOf, pathOf, wordsOf } from "./fields.ts";
 import { linesOf } from "./pace.ts";
 import { declaredReadiness } from "./ready-when.ts";
@@ -48,6 +49,7 @@ const RULES: ReadonlyMap<string, (object: KubeObject) => Readiness> = new Map([
  * 3. It has the condition `Reconciling` or `Stalled`.
  * 4. There are rules for its kind.
  * 5. It has the condition `Ready`.
+ * 6. It has failed by its phase, or does not meet the rule for its kind in `operator-kinds.ts`.
  * If none applies, the object is Current.
  *
  * The annotation `keelson.dev/ready-when` replaces all checks except deletion. However, if the annotation's rule is not met
@@ -69,8 +71,10 @@ export function readinessOf(object: KubeObject | undefined): Readiness {
   const rule = RULES.get(groupKindKey(groupVersionKindOf(object)));
   const usual = genericReadiness(object) ?? rule?.(object) ?? byReady(object);
   const declared = declaredReadiness(object);
+  const isOpen = declared === undefined && rule === undefined && usual.kind === "Current";
   const verdict =
-    declared === undefined || (declared.kind === "InProgress" && usual.kind === "Failed") ? usual : declared;
+    (isOpen ? inferredReadiness(object) : undefined) ??
+    (declared === undefined || (declared.kind === "InProgress" && usual.kind === "Failed") ? usual : declared);
   if (verdict.kind === "Current") return verdict;
   const more = rule === undefined ? operatorLinesOf(object).filter((line) => !verdict.message.includes(line)) : [];
   // Mask secret values in the message, because controllers quote parts of the spec in their conditions.

@@ -11,6 +11,11 @@ export type ReadinessKind = "Current" | "InProgress" | "Failed" | "Terminating" 
 export interface Readiness {
   readonly kind: ReadinessKind;
   readonly message: string;
+  /**
+   * Set if only the object's phase or the rule for its operator's kind finds it unready. `no-status`: no controller has
+   * written its status.
+   */
+  readonly inferred?: "unmet" | "no-status";
 }
 
 /** The result for an object that is ready. */

@@ -170,7 +170,7 @@ export class SituationBuilder {
         refusals,
         isSuperseded: (key) => feed.rowOf(key)?.key !== key && state.inventory.has(feed.rowOf(key)?.key ?? ""),
         hasOtherValues: (key, member) => packages.hasOtherValues(key, member),
-        isReady: (key) => health.isReady(key),
+        isReady: (key, dependent) => health.isReady(key, dependent),
         outcomeOf: (key) => removals.outcomeOf(key),
         healthOf: (name, revision) => health.healthOf(name, revision),
         failureOf: (name) => health.failureOf(name),

@@ -1,4 +1,5 @@
 // Makes a version active. Its objects move to the add-on in the same update.
+import { parseRefKey } from "../../object/index.ts";
 import { isProtectedBy } from "./accept.ts";
 import type { Draft } from "./draft.ts";
 import { type Claim, isPlaced, type Placements, placementsOf } from "./ownership.ts";
@@ -88,6 +89,7 @@ function itemOf(situation: Situation, claim: Claim, [key, member]: readonly [Obj
     addon: claim.name,
     member,
     isProtected: isProtectedBy(claim.addon, key, isDeclared(claim, member) ? undefined : item),
+    ...(parseRefKey(key).group.includes(".") && { earlier: item?.earlier ?? item?.member?.digest ?? "none" }),
   };
   if (item === undefined) return { ...own, since: situation.state.revision, wasCreated: !exists(situation, key) };
   return {

@@ -213,10 +213,11 @@ function renaming(situation: Situation, subject: Named): Choice | undefined {
 }
 
 function afterDependencies(situation: Situation, subject: Named): Choice | undefined {
-  const { addon } = subject;
-  if (addon.source === undefined || isActive(addon, wantedOf(situation, subject))) return undefined;
+  const { name, addon } = subject;
+  const version = wantedOf(situation, subject);
+  if (addon.source === undefined || isActive(addon, version)) return undefined;
   const after = awaitedBy(addon);
-  return awaitsDependency(situation, after) ? { reason: { kind: "dependency", after } } : undefined;
+  return awaitsDependency(situation, { name, version }, after) ? { reason: { kind: "dependency", after } } : undefined;
 }
 
 /** What another tool has run becomes the first version, so that an upgrade can be rolled back to it. */

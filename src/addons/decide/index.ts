@@ -32,6 +32,7 @@ export { isRefused, rollbackTarget } from "./rollback.ts";
 export type {
   Check,
   ClusterView,
+  Dependent,
   Files,
   HookJob,
   Leader,

@@ -108,8 +108,8 @@ function hasInvalidOverride({ error }: Member): boolean {
 }
 
 /** A rollback never waits for a dependency. */
-function waitsByItself(situation: Situation, { cause }: Claim, { after }: Member): boolean {
-  return cause === "files" && awaitsDependency(situation, after);
+function waitsByItself(situation: Situation, claim: Claim, { after }: Member): boolean {
+  return claim.cause === "files" && awaitsDependency(situation, claim, after);
 }
 
 /** Whether the inventory already has these placements. */

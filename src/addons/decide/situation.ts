@@ -62,6 +62,12 @@ export interface PinNote {
   readonly reason: string | undefined;
 }
 
+/** An add-on that waits for others, with the version of its files if that is rendered. */
+export interface Dependent {
+  readonly name: AddonName;
+  readonly version: Version | undefined;
+}
+
 /** What the leader's watches and timers know about the cluster. No method makes a request. */
 export interface ClusterView {
   /** Undefined if the object does not exist. */
@@ -78,7 +84,8 @@ export interface ClusterView {
   awaitsUnpause?(name: AddonName): boolean;
   /** Whether applying the manifest would replace a generated value of the live object. True if that is not known yet. */
   hasOtherValues(key: ObjectKey, member: Member): boolean;
-  isReady(key: ObjectKey): boolean;
+  /** With a `dependent`, a resource that this add-on may make ready counts as ready. */
+  isReady(key: ObjectKey, dependent?: Dependent): boolean;
   /** Whether this set has applied the live object, and not another addon manager. */
   isProven(key: ObjectKey): boolean;
   /** Whether the live object has a mark that forbids its deletion. */

@@ -257,6 +257,11 @@ export interface Item {
   readonly hasMoved?: boolean | undefined;
   /** The last files that mentioned it protect it. That protection may not have reached the cluster. */
   readonly isProtected?: boolean | undefined;
+  /**
+   * For a custom resource: the digest of the manifest that it had before Keelson knew the readiness of operators' kinds, or
+   * `none`. If this is absent, `member` is that manifest.
+   */
+  readonly earlier?: Digest | undefined;
   readonly removal?: Removal | undefined;
   /** What users have been shown since Keelson last reconciled the object. */
   readonly reported?: Reported | undefined;

@@ -1,7 +1,7 @@
 // The version that an add-on's accepted files ask for, and how far it has got.
 import { type Digest, parseRefKey } from "../../object/index.ts";
 import { everyMember } from "./manifests.ts";
-import { exists, type Named, named, type Situation } from "./situation.ts";
+import { type Dependent, exists, type Named, named, type Situation } from "./situation.ts";
 import {
   type Addon,
   type AddonName,
@@ -162,17 +162,21 @@ export function runsItsFiles(situation: Situation, subject: Named): boolean {
 }
 
 /** Whether the add-on runs its files and is ready. `keelson wait` and dependencies use this. */
-export function isReady(situation: Situation, name: AddonName): boolean {
+export function isReady(situation: Situation, name: AddonName, dependent?: Dependent): boolean {
   const subject = named(situation.state, name);
   if (subject?.addon.source === undefined || !runsItsFiles(situation, subject)) return false;
-  return everyMember(activeOf(subject.addon).manifests, (key) => situation.cluster.isReady(key));
+  return everyMember(activeOf(subject.addon).manifests, (key) => situation.cluster.isReady(key, dependent));
 }
 
 /** Whether something that is `after` these add-ons must wait. While files are changing, an edit of theirs may yet arrive. */
-export function awaitsDependency(situation: Situation, after: readonly AddonName[] = []): boolean {
+export function awaitsDependency(
+  situation: Situation,
+  dependent: Dependent,
+  after: readonly AddonName[] = [],
+): boolean {
   return (
     after.length > 0 &&
-    (isChanging(situation) || !after.every((name) => isReady(situation, situation.nameOf?.(name) ?? name)))
+    (isChanging(situation) || !after.every((name) => isReady(situation, situation.nameOf?.(name) ?? name, dependent)))
   );
 }
 

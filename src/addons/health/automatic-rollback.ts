@@ -10,6 +10,7 @@ import type { NetworkWatch } from "./network-watch.ts";
 import { countNodes, OutageCheck } from "./outage-check.ts";
 import type { PodReader } from "./pod-reader.ts";
 import type { HealthPorts } from "./ports.ts";
+import type { ResourceRules } from "./resource-rules.ts";
 import { readUnreadyCause } from "./unready-cause.ts";
 import type { UpgradeFacts, UpgradeReport } from "./upgrade-facts.ts";
 import { type Lineage, lastHealthyIn, lastRevisionOf } from "./versions.ts";
@@ -29,6 +30,7 @@ export interface AutomaticRollbackPorts
   readonly facts: UpgradeFacts;
   readonly pods: PodReader;
   readonly network: NetworkWatch;
+  readonly resources: ResourceRules;
   /** Called with the workloads whose Pod templates are about to be rolled back. */
   readonly onReject: (rows: readonly DesiredRow[]) => void;
 }

@@ -5,12 +5,14 @@ import { stableMsOf } from "./health-timer.ts";
 import { hasUnreadyPods, mayOnlyLackNodes, type PodReader } from "./pod-reader.ts";
 import { crashingPod } from "./pod-rules.ts";
 import type { HealthPorts } from "./ports.ts";
+import type { ResourceRules } from "./resource-rules.ts";
 import type { UpgradeFacts } from "./upgrade-facts.ts";
 
 /** The dependencies of a {@link CrashWatch}. */
 export interface CrashWatchPorts extends Pick<HealthPorts, "view" | "clock" | "connection"> {
   readonly pods: PodReader;
   readonly facts: UpgradeFacts;
+  readonly resources: ResourceRules;
 }
 
 /** A crash loop in the version that became active in `revision`. */
@@ -64,12 +66,13 @@ export class CrashWatch {
   }
 
   async #crashOf(addon: string, until: number): Promise<string | undefined> {
-    const { view, pods, facts } = this.#ports;
+    const { view, pods, facts, resources } = this.#ports;
     const [limitMs, unready] = [facts.limitOf(addon), rowsOf(view, addon).filter(hasUnreadyPods)];
     const suspects = await facts.withNewTemplates(addon, unready);
     const needed = [...this.#dependenciesOf(addon)].flatMap((name) => rowsOf(view, name));
     await pods.read(needed.filter(mayOnlyLackNodes));
-    const isOut = unreadyIn(needed, (row) => pods.ignoredNodes(row).length > 0) !== undefined;
+    const isOut =
+      unreadyIn(needed, (row) => resources.isExempt(row) || pods.ignoredNodes(row).length > 0) !== undefined;
     const outageAt = this.#lastOutage(addon, isOut, until - limitMs);
     this.#isDue ||= isOut || suspects.length > 0;
     if (isOut) return undefined;

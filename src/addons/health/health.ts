@@ -3,7 +3,7 @@ import { FailureStore } from "../../history/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import { SYSTEM_NAMESPACE } from "../config-maps/identity.ts";
 import type { SavedHealth } from "../config-maps/saved-health.ts";
-import type { Failure, State } from "../decide/index.ts";
+import type { Dependent, Failure, State } from "../decide/index.ts";
 import { type AddonWarning, type DesiredRow, isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
 import { AutomaticRollback, type HealthVerdict } from "./automatic-rollback.ts";
 import { Dependencies, type DependencyReport } from "./dependencies.ts";
@@ -13,6 +13,7 @@ import { NetworkWatch } from "./network-watch.ts";
 import { mayOnlyLackNodes, PodReader } from "./pod-reader.ts";
 import { PodTemplates } from "./pod-templates.ts";
 import type { HealthPorts } from "./ports.ts";
+import { ResourceRules } from "./resource-rules.ts";
 import { StuckPods } from "./stuck-pods.ts";
 import { UpgradeFacts, type UpgradeReport } from "./upgrade-facts.ts";
 
@@ -23,6 +24,7 @@ const NODES_EVERY_MS = 5_000;
 export class Health {
   readonly failures: FailureKeeper;
   readonly network: NetworkWatch;
+  readonly resources: ResourceRules;
   readonly #ports: HealthPorts;
   readonly #pods: PodReader;
   readonly #facts: UpgradeFacts;
@@ -33,7 +35,8 @@ export class Health {
 
   constructor(ports: HealthPorts, saved?: SavedHealth) {
     const [pods, templates] = [new PodReader(ports), new PodTemplates()];
-    const common = { ...ports, pods, templates };
+    this.resources = new ResourceRules(ports);
+    const common = { ...ports, pods, templates, resources: this.resources };
     const network = new NetworkWatch({ ...common, facts: () => this.#facts });
     const facts = new UpgradeFacts({ ...common, network });
     const stuckPods = new StuckPods({ ...common, stableMsOf: (addon) => facts.stableMsOf(addon) });
@@ -77,7 +80,7 @@ export class Health {
   }
 
   get warnings(): readonly AddonWarning[] {
-    return [...this.#stuckPods.warnings, ...this.#rollback.warnings, ...this.#failedRollbacks.warnings];
+    return [this.#stuckPods, this.#rollback, this.#failedRollbacks, this.resources].flatMap(({ warnings }) => warnings);
   }
 
   /** The timers that must survive a restart. */
@@ -109,10 +112,10 @@ export class Health {
     return this.#rollback.failureOf(name);
   }
 
-  /** Whether an object is applied and ready. Pods on lost nodes do not count. */
-  isReady(key: string): boolean {
+  /** Implements `ClusterView.isReady`. Pods on lost nodes do not count. */
+  isReady(key: string, dependent?: Dependent): boolean {
     const row = this.#ports.view.rowOf(key);
-    return row !== undefined && isDesired(row) && this.#unreadyIn([row]) === undefined;
+    return row !== undefined && isDesired(row) && this.#unreadyIn([row], dependent) === undefined;
   }
 
   /** Why the objects that an add-on's upgrade has removed are kept. `isConfirmable`: the wait may never end. */
@@ -125,6 +128,7 @@ export class Health {
 
   /** Advances the timers, and reads the Pods and nodes that are due. */
   async update(term: Term): Promise<void> {
+    this.resources.update();
     await this.network.update(term);
     await this.#dependencies.update();
     if (this.#ports.isPartial) return;
@@ -166,7 +170,10 @@ export class Health {
   unreadyAddons(): readonly Unready[] {
     const unhealthy = new Set(this.upgrades.flatMap(({ addon, reason }) => (reason === undefined ? [] : addon)));
     return [...rowsByAddon(this.#ports.engine)].flatMap(
-      ([addon, rows]) => (unhealthy.has(addon) ? unreadyIn(rows) : undefined) ?? this.#unreadyIn(rows) ?? [],
+      ([addon, rows]) =>
+        (unhealthy.has(addon) ? unreadyIn(rows, (row) => this.resources.isExempt(row)) : undefined) ??
+        this.#unreadyIn(rows) ??
+        [],
     );
   }
 
@@ -185,10 +192,14 @@ export class Health {
   }
 
   get #checks(): readonly { readonly isUsed: boolean; readonly isDue: boolean }[] {
-    return [this.#dependencies, this.#rollback, this.#stuckPods, this.network, this.#failedRollbacks];
+    return [this.#dependencies, this.#rollback, this.#stuckPods, this.network, this.#failedRollbacks, this.resources];
   }
 
-  #unreadyIn(rows: readonly DesiredRow[]): Unready | undefined {
-    return unreadyIn(rows, (row) => this.#pods.ignoredNodes(row).length > 0) ?? this.network.unreadyIn(rows);
+  #unreadyIn(rows: readonly DesiredRow[], dependent?: Dependent): Unready | undefined {
+    const countsAsReady = (row: DesiredRow): boolean =>
+      this.#pods.ignoredNodes(row).length > 0 ||
+      this.resources.isExempt(row) ||
+      (dependent !== undefined && this.resources.mayNeed(row, dependent));
+    return unreadyIn(rows, countsAsReady) ?? this.network.unreadyIn(rows);
   }
 }

@@ -21,6 +21,7 @@ import { hasUnreadyPods, isRollingOut, mayOnlyLackNodes, type PodReader } from "
 import { isWaiting, rolloutBlockerOf } from "./pod-rules.ts";
 import type { PodTemplates } from "./pod-templates.ts";
 import type { HealthPorts } from "./ports.ts";
+import type { ResourceRules } from "./resource-rules.ts";
 import { type OtherCause, otherCauseOf, podWarnings } from "./rollout-notes.ts";
 import { ifAllowed } from "./unready-cause.ts";
 import { UpgradeClock } from "./upgrade-times.ts";
@@ -31,6 +32,7 @@ export interface UpgradeFactsPorts extends Pick<HealthPorts, "view" | "clock" | 
   readonly pods: PodReader;
   readonly network: NetworkWatch;
   readonly templates: PodTemplates;
+  readonly resources: ResourceRules;
 }
 
 /** An upgrade that is rolled back unless it becomes healthy. */
@@ -159,7 +161,11 @@ export class UpgradeFacts {
   /** Why the add-on is not healthy, ignoring unreachable nodes and the workloads in `except`. */
   unreadyIn(addon: string, rows: readonly DesiredRow[], except: readonly DesiredRow[] = []): Unready | undefined {
     const lostBy = this.lostBy(addon);
-    return unreadyIn(rows, (row) => except.includes(row) || this.#ports.pods.ignoredNodes(row, lostBy).length > 0);
+    const { pods, resources } = this.#ports;
+    return unreadyIn(
+      rows,
+      (row) => except.includes(row) || resources.isExempt(row) || pods.ignoredNodes(row, lostBy).length > 0,
+    );
   }
 
   /** Why an upgrade's timer is suspended, apart from an outage. */

@@ -31,7 +31,10 @@ export interface CountedParts extends StageParts {
   readonly engine: { readonly desired: Pick<DesiredSet, "remarks">; metricValues(): EngineMetrics };
   /** The number of revisions that this process has stored. */
   readonly revisionsMade: number;
-  readonly health: { readonly dependencies: readonly { readonly addon: string }[] };
+  readonly health: {
+    readonly resources?: { readonly exempt: number };
+    readonly dependencies: readonly { readonly addon: string }[];
+  };
   readonly pauses: { readonly current: readonly unknown[] };
 }
 
@@ -50,11 +53,19 @@ export function controllerMetrics(of: {
   return {
     controller: "addon",
     isLeading: leader.kind === "leading",
-    ...(parts?.engine.metricValues() ?? NOTHING_YET),
+    ...(parts === undefined ? NOTHING_YET : engineMetrics(parts)),
     problems: problemReports(parts?.cycle.source?.snapshot, withoutKinds, errors).length,
     ...(leader.kind === "leading" && parts && { ...leaderMetrics(parts), addons: of.status()?.addons }),
     history: parts === undefined ? undefined : historyMetrics(parts, journal),
   };
+}
+
+/** As in the status, a resource that nothing waits for is no reason to be unhealthy. */
+function engineMetrics({ engine, health }: CountedParts): EngineMetrics {
+  const values = engine.metricValues();
+  if (values.isHealthy || !values.isSynced) return values;
+  const unready = values.objects.filter(({ labels }) => !["Current", "Unknown"].includes(labels.readiness));
+  return { ...values, isHealthy: unready.reduce((sum, { count }) => sum + count, 0) === health.resources?.exempt };
 }
 
 /** Only the leader reports these metrics, so that an alert fires once for each add-on. */

@@ -3,6 +3,7 @@ import type { ObjectRef } from "../../object/index.ts";
 import { isDesired } from "../health/addon-rows.ts";
 import type { NetworkWatch } from "../health/network-watch.ts";
 import { mayOnlyLackNodes } from "../health/pod-reader.ts";
+import type { ResourceRules } from "../health/resource-rules.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
 
@@ -15,6 +16,7 @@ export interface FilesInput {
   readonly problems: readonly ProblemReport[];
   readonly memory: ChangeMemory | undefined;
   readonly network?: Pick<NetworkWatch, "problemOf">;
+  readonly resources?: Pick<ResourceRules, "isExempt">;
 }
 
 /** The number of unready objects that are listed for a file. */
@@ -81,7 +83,12 @@ export function fileStatuses(input: FilesInput): readonly FileStatus[] {
     .sort((a, b) => (a.file < b.file ? -1 : a.file > b.file ? 1 : 0));
 }
 
-function unreadyReport(row: ObjectRow, object: ObjectRef, { network }: FilesInput): UnreadyReport | undefined {
+function unreadyReport(
+  row: ObjectRow,
+  object: ObjectRef,
+  { network, resources }: FilesInput,
+): UnreadyReport | undefined {
+  if (isDesired(row) && resources?.isExempt(row)) return undefined;
   const ofNodes = isDesired(row) ? network?.problemOf(row) : undefined;
   if (ofNodes !== undefined) return { object, readiness: "InProgress", message: ofNodes, nodes: true };
   // Count an object as ready if its readiness is unknown. For example, Keelson reads only the metadata of an unlabelled

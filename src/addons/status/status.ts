@@ -96,7 +96,7 @@ interface ChangingFile {
 }
 
 /** The additional input for the per-file statuses, including the engine's objects. */
-export interface StatusOverview extends Pick<FilesInput, "network"> {
+export interface StatusOverview extends Pick<FilesInput, "network" | "resources"> {
   readonly known: KnownObjects;
   readonly memory: ChangeMemory | undefined;
   readonly leader: LeaderReport | undefined;

@@ -229,7 +229,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
   const mode = identity.modeLabel;
   const [applied, place] = annotations[APPLIED_ANNOTATION]?.split("@") ?? [];
   const modeLabel = mode === undefined ? undefined : labels[mode];
-  const { readiness, unready, pace } = readinessFacts(object, context);
+  const { readiness, unready, inferred, pace } = readinessFacts(object, context);
   const isCopy = place !== undefined && place !== placeMark(ref);
   return {
     key: desired?.key ?? detach(refKey(ref)),
@@ -277,6 +277,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     comparedWith: desired?.digest,
     drift: NO_DRIFT,
     unready,
+    inferred,
     progress: unready === undefined ? undefined : rolloutProgress(object),
     pace,
     pods: podCounts(object),
@@ -319,11 +320,11 @@ function keeperOf(object: KubeObject, identity: ObjectIdentity, classLabels: rea
 function readinessFacts(
   object: KubeObject,
   context: ObserveContext,
-): Pick<LiveRecord, "readiness" | "unready" | "pace"> {
+): Pick<LiveRecord, "readiness" | "unready" | "inferred" | "pace"> {
   if (context.isPartial === true) return { readiness: undefined, unready: undefined, pace: undefined };
-  const { kind, message } = readinessOf(object);
+  const { kind, message, inferred } = readinessOf(object);
   if (kind === "Current") return { readiness: kind, unready: undefined, pace: undefined };
-  return { readiness: kind, unready: context.mask?.text(message) ?? message, pace: paceOf(object) };
+  return { readiness: kind, unready: context.mask?.text(message) ?? message, inferred, pace: paceOf(object) };
 }
 
 function isForeignController(owner: OwnerReference, { controller }: SetIdentity): boolean {

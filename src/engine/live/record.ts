@@ -8,7 +8,7 @@ import type {
   ResourceVersion,
   Uid,
 } from "../../object/index.ts";
-import type { Pace, PodCounts, ReadinessKind } from "../../readiness/index.ts";
+import type { Pace, PodCounts, Readiness, ReadinessKind } from "../../readiness/index.ts";
 
 /** Another field manager that manages an object. */
 export interface Keeper {
@@ -135,6 +135,8 @@ export interface LiveRecord {
   readonly wasOpened?: boolean;
   /** Why the object's readiness is not `Current`. Undefined if it is `Current`, or if the reason is unknown. */
   readonly unready: string | undefined;
+  /** See {@link Readiness.inferred}. */
+  readonly inferred?: Readiness["inferred"] | undefined;
   /** A number that grows as a rollout advances; see `rolloutProgress`. Set only while readiness is not `Current`. */
   readonly progress?: number | undefined;
   /** Why the rollout may be slow. Set only while readiness is not `Current`. */

@@ -1,0 +1,145 @@
+import { addonOf, type ManifestObject } from "../../manifest/index.ts";
+import { describeRef, groupKindKey, parseRefKey, READY_WHEN_ANNOTATION } from "../../object/index.ts";
+import { operatorRulesOf } from "../../readiness/index.ts";
+import {
+  type Addon,
+  activeOf,
+  awaitedBy,
+  type Dependent,
+  named,
+  type Situation,
+  type State,
+  type Version,
+  wantedOf,
+} from "../decide/index.ts";
+import { type AddonWarning, type DesiredRow, gatedIn, isDesired } from "./addon-rows.ts";
+import type { HealthPorts } from "./ports.ts";
+import { isRemedyFor } from "./remedies.ts";
+
+/** How long a new resource waits for its first status. It is less than `keelson apply` waits for a dependency. */
+const STATUS_WITHIN_MS = 180_000;
+/** How long a new resource delays the render of a dependent. A running controller needs less, and a chart may look up its result. */
+const RENDER_AFTER_MS = 10_000;
+
+/** Limits what the built-in readiness of custom resources may block. Makes no API requests. */
+export class ResourceRules {
+  readonly #ports: Pick<HealthPorts, "view" | "clock" | "onChange">;
+  #custom: { readonly inventory: State["inventory"]; readonly keys: readonly string[] } | undefined;
+  /** The waits that time alone can end, as of the last {@link update}. */
+  #deadlines = "";
+
+  constructor(ports: Pick<HealthPorts, "view" | "clock" | "onChange">) {
+    this.#ports = ports;
+  }
+
+  get isUsed(): boolean {
+    return this.isDue || this.#unready().length > 0;
+  }
+
+  /** Whether {@link update} has to be called again even if nothing else happens. */
+  get isDue(): boolean {
+    return this.#deadlines !== "";
+  }
+
+  /** One for each unready resource that counts as ready. */
+  get warnings(): readonly AddonWarning[] {
+    return this.#unready().flatMap((row) => {
+      const [why, { ref, manifest }] = [this.#exemptionOf(row), row.desired];
+      const message = `${describeRef(ref)} is not ready (${row.live?.unready}), but nothing waits for it: ${why}`;
+      return why === undefined ? [] : [[addonOf(manifest), message] as const];
+    });
+  }
+
+  /** The number of unready objects that count as ready. */
+  get exempt(): number {
+    return this.#unready().filter((row) => this.isExempt(row)).length;
+  }
+
+  /** Reports a change if a wait has ended. */
+  update(): void {
+    const before = this.#deadlines;
+    this.#deadlines = this.#unready()
+      .flatMap((row) => (this.#isNew(row, RENDER_AFTER_MS) ? `${row.key} new` : this.#awaitsStatus(row) ? row.key : []))
+      .join();
+    if (before !== this.#deadlines) this.#ports.onChange();
+  }
+
+  /** Whether an unready object counts as ready everywhere. */
+  isExempt(row: DesiredRow): boolean {
+    return this.#exemptionOf(row) !== undefined;
+  }
+
+  /** Whether an unready object must not delay `dependent`, because that add-on or one after it may make the object ready. */
+  mayNeed(row: DesiredRow, dependent: Dependent): boolean {
+    const { view } = this.#ports;
+    const { ref, manifest } = row.desired;
+    const isInferred = row.live?.inferred !== undefined;
+    const hasRule = operatorRulesOf(ref).length > 0 && !(READY_WHEN_ANNOTATION in manifest.annotations);
+    if (!(isInferred || hasRule) || row.live?.readiness !== "InProgress") return false;
+    // Only a render shows a chart's objects. It changes nothing, and the package then waits again.
+    if (dependent.version === undefined && isInferred && !this.#isNew(row, RENDER_AFTER_MS)) return true;
+    return [...withDependents(view.situation, dependent.name)].some((name) => {
+      const subject = named(view.state, name);
+      const version = name === dependent.name ? dependent.version : subject && wantedOf(view.situation, subject);
+      return this.#objectsOf(name, version).some(
+        ([key, other]) => other !== undefined && isRemedyFor(row.desired, other, view.rowOf(key)?.live !== undefined),
+      );
+    });
+  }
+
+  /** Without a render, the files still have the objects of release manifests. */
+  #objectsOf(name: string, version: Version | undefined): readonly (readonly [string, ManifestObject | undefined])[] {
+    const { view } = this.#ports;
+    if (version !== undefined) return [...version.manifests.members].map(([key, each]) => [key, view.manifestOf(each)]);
+    const offered = [...view.offered.objects.values()].filter(({ manifest }) => addonOf(manifest) === name);
+    return offered.map(({ key, manifest }) => [key, manifest]);
+  }
+
+  #exemptionOf(row: DesiredRow): string | undefined {
+    if (row.live?.inferred === undefined) return undefined;
+    const { view } = this.#ports;
+    const item = view.state.inventory.get(view.keyOf(row.key));
+    if (item !== undefined && (item.earlier === undefined || item.earlier === item.member?.digest))
+      return "its manifest has not changed since an earlier Keelson, which did not check this";
+    if (row.live.inferred === "no-status" && !this.#awaitsStatus(row))
+      return `no controller has written its status; to wait for one, set ${READY_WHEN_ANNOTATION}`;
+    const { ref } = row.desired;
+    const isReplacing =
+      operatorRulesOf(ref).some(({ isExclusive }) => isExclusive) &&
+      view
+        .itemsOf(item?.addon ?? "")
+        .some(([key, { removal }]) => removal !== undefined && groupKindKey(parseRefKey(key)) === groupKindKey(ref));
+    return isReplacing ? `the ${ref.kind} that it replaces is not deleted yet` : undefined;
+  }
+
+  #awaitsStatus(row: DesiredRow): boolean {
+    return row.live?.inferred === "no-status" && this.#isNew(row, STATUS_WITHIN_MS);
+  }
+
+  #isNew({ live }: DesiredRow, withinMs: number): boolean {
+    return this.#ports.clock.now() < (live?.created ?? 0) * 1_000 + withinMs;
+  }
+
+  /** The resources that only these rules find unready. */
+  #unready(): readonly DesiredRow[] {
+    const { view } = this.#ports;
+    const { inventory } = view.state;
+    if (this.#custom?.inventory !== inventory)
+      this.#custom = { inventory, keys: [...inventory.keys()].filter((key) => parseRefKey(key).group.includes(".")) };
+    return this.#custom.keys.flatMap((key) => {
+      const row = view.rowOf(key);
+      return row?.live?.inferred !== undefined && isDesired(row) ? row : [];
+    });
+  }
+}
+
+/** An add-on, and all that wait for it, directly or not. */
+function withDependents({ state: { addons }, nameOf }: Situation, name: string): ReadonlySet<string> {
+  const awaited = (addon: Addon): readonly string[] =>
+    [...awaitedBy(addon), ...gatedIn(activeOf(addon).manifests).flatMap(([, { after = [] }]) => after)].map(
+      (each) => nameOf?.(each) ?? each,
+    );
+  const found = new Set([name]);
+  for (const each of found) for (const [other, addon] of addons) if (awaited(addon).includes(each)) found.add(other);
+  return found;
+}
