@@ -37,6 +37,7 @@ import { measurePublicCharts } from "./parts/public-charts.ts";
 import { measureRecovery } from "./parts/recovery.ts";
 import { measureReleases } from "./parts/releases.ts";
 import { measureRemoval } from "./parts/removal.ts";
+import { measureReview } from "./parts/review.ts";
 import { measureSandbox } from "./parts/sandbox.ts";
 import { measureServing } from "./parts/serving.ts";
 import { measureSriov } from "./parts/sriov.ts";
@@ -72,6 +73,7 @@ const GROUPS: readonly {
   { parts: ["hanging-render"], measure: measureHangingRender },
   { parts: ["overrides"], measure: measureOverrides },
   { parts: ["environment"], measure: measureEnvironment },
+  { parts: ["review"], measure: measureReview },
   { parts: ["removal"], measure: measureRemoval },
   { parts: ["earlier"], measure: measureEarlier },
   { parts: ["delivery"], measure: measureDelivery },

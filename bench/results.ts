@@ -21,6 +21,7 @@ export const PAGE_PARTS = [
   "rss",
   "overrides",
   "environment",
+  "review",
   "removal",
   "delivery",
   "sriov",

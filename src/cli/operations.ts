@@ -37,6 +37,7 @@ export {
   refreshConcernsData,
   resume,
   retry,
+  review,
   rollback,
   selectContexts,
   showRevision,

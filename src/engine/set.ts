@@ -32,6 +32,8 @@ export interface SetIdentity {
    * kind does not.
    */
   readonly controller?: GroupKind;
+  /** Every object counts as ready. For a simulated cluster, in which no controller would make it so. */
+  readonly assumesReady?: boolean | undefined;
   /**
    * Whether a field manager belongs to another Keelson set. Objects with such a manager are left to that set. Default:
    * false for every manager.

@@ -9,6 +9,8 @@ const NOT_TEMPLATES = /^(?:charts\/[^/]+\/)*(?:crds\/|Chart\.yaml$|values\.schem
 const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 /** Matches a `lookup` call that may return a CRD or an APIService. */
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
+/** Matches a group and version, with or without a kind. Group 1 captures the group. */
+const API_NAME = /(?<![\w./-])([a-z0-9-]+(?:\.[a-z0-9-]+)+)\/v\d\w*(?:\/[A-Z]\w*)?/g;
 /** The template functions whose result is random, by the start of their names. */
 export const GENERATORS: readonly string[] = [
   ...["randAlpha", "randAscii", "randBytes", "randInt", "randNumeric", "shuffle", "uuidv4"],
@@ -50,6 +52,15 @@ export class ChartText {
     const isComputed =
       uses.some(([, , api]) => api === undefined) || this.#with("lookup").some((text) => API_LOOKUP.test(text));
     return isComputed && this.#has(group);
+  }
+
+  /** The APIs that the chart names and may ask for, such as `monitoring.coreos.com/v1`, by group. */
+  get askedApis(): ReadonlyMap<string, readonly string[]> {
+    const byGroup = new Map<string, Set<string>>();
+    for (const text of this.#has("APIVersions") ? this.#texts : [])
+      for (const [api, group = ""] of String(text).matchAll(API_NAME))
+        byGroup.set(group, (byGroup.get(group) ?? new Set()).add(api));
+    return new Map([...byGroup].flatMap(([group, apis]) => (this.mayAskFor(group) ? [[group, [...apis]]] : [])));
   }
 
   #has(word: string): boolean {

@@ -33,6 +33,8 @@ export interface ChartContext {
   readonly client?: RenderClient | undefined;
   /** The Kubernetes version that replaces Helm's default. Ignored if there is a client. */
   readonly kubeVersion?: string | undefined;
+  /** The APIs that are served besides Helm's defaults. Ignored if there is a client. */
+  readonly apiVersions?: readonly string[];
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
@@ -151,10 +153,12 @@ export async function runTemplate(
   context: ChartContext & { readonly crds?: PromisedCrds; readonly onLookup?: () => void },
   workspace: Workspace,
 ): Promise<string> {
-  const { client, isUpgrade, kubeVersion } = context;
+  const { client, isUpgrade, kubeVersion, apiVersions = [] } = context;
   const args = [...input, ...(isUpgrade ? ["--is-upgrade"] : [])];
-  if (client === undefined)
-    return workspace.run("helm", kubeVersion === undefined ? args : [...args, `--kube-version=${kubeVersion}`]);
+  if (client === undefined) {
+    const version = kubeVersion === undefined ? [] : [`--kube-version=${kubeVersion}`];
+    return workspace.run("helm", [...args, ...version, ...apiVersions.map((api) => `--api-versions=${api}`)]);
+  }
   // Skip Helm's OpenAPI validation: the API server validates each object when it is applied.
   const flags = ["--dry-run=server", "--disable-openapi-validation", "--qps=200"];
   return withApiGateway({ ...context, client }, workspace, (kubeconfig) =>

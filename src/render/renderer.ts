@@ -71,6 +71,12 @@ export interface Rendered extends Partial<RenderedChart> {
   readonly second?: Pick<Rendered, "objects" | "hooks">;
 }
 
+/** How the life cycle renders packages. */
+export interface PackageRenderSettings extends RenderSettings {
+  /** Makes the renders of packages' own inputs, so that several simulated clusters can share them. */
+  readonly shared?: Pick<Renderer, "render">;
+}
+
 /**
  * Options for finding the secret fields of a render. By default, they are found by rendering a second time with
  * placeholders for the secrets.

@@ -19,6 +19,6 @@ export { openJournal } from "./journal.ts";
 export { isOwnFile, writeWhole } from "./own-file.ts";
 export { renderSettings } from "./render-settings.ts";
 export { setOptions, toolingOf } from "./set-options.ts";
-export { addonSource, admissionSource, commandSource, isPackagePath, isSingleFile } from "./sources.ts";
+export { addonSource, admissionSource, commandSource, isPackagePath, isSingleFile, sourceOfFiles } from "./sources.ts";
 export { requesterOf } from "./who.ts";
 export { withClient } from "./with-client.ts";

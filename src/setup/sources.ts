@@ -23,7 +23,7 @@ import type { OperationIo } from "./io.ts";
 
 type SourceIo = Pick<OperationIo, "environment"> &
   Partial<Pick<OperationIo, "log">> &
-  Pick<SopsOptions, "onPlaceholders">;
+  Pick<SopsOptions, "onPlaceholders" | "onCiphertext">;
 
 /**
  * The longest wait before Keelson acts on an override file that got shorter or disappeared. Such a file may be only half
@@ -35,6 +35,11 @@ const MAX_SHRINK_SETTLE_MS = 5_000;
 export function addonSource(settings: Settings, { environment }: SourceIo, heartbeat?: Heartbeat): Source {
   const options = { root: settings.addonPath, fileSystem: withBundles(nodeFileSystem), heartbeat };
   return sourceOf(settings, options, { environment, isCached: true });
+}
+
+/** Like {@link commandSource}, but for files that the caller provides, such as those of a commit. */
+export function sourceOfFiles(settings: Settings, files: DirectorySourceOptions, io: SourceIo): Source {
+  return sourceOf(settings, files, { ...io, isCached: false });
 }
 
 function sourceOf(
@@ -87,8 +92,8 @@ export function admissionSource(settings: Settings, io: SourceIo): DirectorySour
   return new DirectorySource({ root, settleMs, sops: sopsOf(settings, io) });
 }
 
-function sopsOf({ sops: program }: Settings, { environment, onPlaceholders }: SourceIo): SopsOptions {
-  return { program, environment, onPlaceholders };
+function sopsOf({ sops: program }: Settings, { environment, onPlaceholders, onCiphertext }: SourceIo): SopsOptions {
+  return { program, environment, onPlaceholders, onCiphertext };
 }
 
 /** Whether the add-on path is a single file or a single package, instead of a directory of add-ons. */

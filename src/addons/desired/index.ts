@@ -17,5 +17,5 @@ export {
 export type { AddonSnapshot } from "./pipeline.ts";
 export { loadOverrides } from "./pipeline.ts";
 export type { UpgradeRules } from "./rules.ts";
-export { upgradeRules, withRuleProblems } from "./rules.ts";
+export { namesIn, upgradeRules, withRuleProblems } from "./rules.ts";
 export { parseSourceName } from "./source-name.ts";

@@ -2,7 +2,7 @@ import type { Clock } from "../../async/index.ts";
 import type { Engine, SetIdentity } from "../../engine/index.ts";
 import type { KubeReader } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
-import type { RenderSettings } from "../../render/index.ts";
+import type { PackageRenderSettings } from "../../render/index.ts";
 import type { SetNames } from "../config-maps/identity.ts";
 import type { SetView } from "../cycle/view.ts";
 import type { State } from "../decide/index.ts";
@@ -29,7 +29,7 @@ export interface PackagesPorts {
   /** Appends to the journal. */
   readonly note: HookWriter["note"];
   readonly failures: Pick<FailureKeeper, "watchHook">;
-  readonly render: RenderSettings;
+  readonly render: PackageRenderSettings;
   readonly intervalMs: number | undefined;
   /** True if Keelson reconciles once and exits. A failed step is then not retried, and nothing is watched. */
   readonly isSinglePass: boolean;

@@ -6,9 +6,9 @@ import { digestOf, haveSameItems, isSecret, MASKED_ANNOTATION } from "../../obje
 import {
   differences,
   firstExpiry,
+  type PackageRenderSettings,
   type Rendered,
   Renderer,
-  type RenderSettings,
   runProbes,
   type Shapes,
   shapesOf,
@@ -41,10 +41,12 @@ type Output = Pick<Render, "objects" | "hooks">;
 /** Renders packages with Helm or kustomize. Writes nothing. */
 export class ProgramRenders {
   readonly #renderer: Renderer;
+  readonly #inputs: Pick<Renderer, "render">;
   readonly #capabilities: CapabilityReader;
 
-  constructor(settings: RenderSettings, capabilities: CapabilityReader) {
+  constructor(settings: PackageRenderSettings, capabilities: CapabilityReader) {
     this.#renderer = new Renderer(settings);
+    this.#inputs = settings.shared ?? this.#renderer;
     this.#capabilities = capabilities;
   }
 
@@ -203,7 +205,7 @@ export class ProgramRenders {
     const { client, signal, previous } = term;
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = usesHelm(found) ? await this.#capabilities.read(term) : undefined;
-    const { traits, second, ...rendered } = await this.#renderer.render(found, { client, isUpgrade, previous }, signal);
+    const { traits, second, ...rendered } = await this.#inputs.render(found, { client, isUpgrade, previous }, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&
       after && {

@@ -64,7 +64,7 @@ export class SetParts {
       tooling === undefined
         ? undefined
         : new ApplySetKeeper({ ...ports, names, tooling, intervalMs, onProblem: onChange });
-    this.identity = addonIdentity(names, this.applySet);
+    this.identity = { ...addonIdentity(names, this.applySet), ...(options.assumesReady && { assumesReady: true }) };
     this.nodes = this.#buildNodes();
     const state = this.#openState();
     [this.store, this.keeper] = [state.store, state.keeper];

@@ -4,7 +4,7 @@ import type { EngineListener, EngineOptions, PrunePolicy } from "../../engine/in
 import type { Journal } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { ChangeLog, Logger } from "../../log/index.ts";
-import type { RenderSettings } from "../../render/index.ts";
+import type { PackageRenderSettings } from "../../render/index.ts";
 import type { Term } from "../../runtime/index.ts";
 import type { Source } from "../../source/index.ts";
 import type { SavedState } from "../config-maps/saved-state.ts";
@@ -41,7 +41,9 @@ export interface SetOptions {
    */
   readonly usesStoredOverrides?: boolean | undefined;
   /** How Helm and kustomize are run. */
-  readonly render?: RenderSettings;
+  readonly render?: PackageRenderSettings;
+  /** See `SetIdentity.assumesReady`. */
+  readonly assumesReady?: boolean;
   /**
    * The check interval: the longest delay between retries of an API request (default: a minute), and how long a daemon waits
    * before it deletes plain data (default: not at all).

@@ -27,7 +27,7 @@ export function printHeld(held: HeldReport, paint: Paint, set = ""): string {
   const { objects, more = [], digest, foreignDigest, leftOut = 0, moreWaiting = 0, addons = [], changes = [] } = held;
   const command = (purpose: string, words: string): string =>
     line(1, `${purpose}: keelson prune ${words}${set === "" ? "" : ` --set ${set}`}`);
-  const confirm: Suggest = (purpose, of) => (of === undefined ? "" : command(purpose, `--confirm ${of}`));
+  const confirm: Suggest = (purpose, of) => (of ? command(purpose, `--confirm ${of}`) : "");
   const part = (isForeign: boolean): HeldReport => ({
     ...held,
     objects: objects.filter(({ foreign }) => (foreign === true) === isForeign),

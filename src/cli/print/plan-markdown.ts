@@ -20,6 +20,8 @@ export interface MarkdownView extends PlanView {
   readonly maxBytes?: number;
   /** The command that prints the whole plan as text. */
   readonly command?: string;
+  /** Replaces the totals, if the report is only a part of the plan. */
+  readonly totals?: string;
 }
 
 /** The printed section for one add-on. `lost` names the details that were left out to shorten it. */
@@ -53,7 +55,7 @@ const NAMED_ADDONS = 10;
  * until the plan fits.
  */
 export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isWhole: false }): string {
-  const { maxBytes = MAX_COMMENT_BYTES, isSummary = false } = view;
+  const { maxBytes = MAX_COMMENT_BYTES, isSummary = false, totals = describeTotals(report) } = view;
   const groups = groupsOf(report);
   const visible = joinSections([
     printWarnings(report, PLAIN, true),
@@ -62,7 +64,7 @@ export function printPlanMarkdown(report: PlanReport, view: MarkdownView = { isW
     printPlanSummary(groups, PLAIN, true),
     printPlanNotes(report, PLAIN, true),
   ]);
-  const head = joinSections([`**Plan: ${describeTotals(report)}**\n`, visible === "" ? "" : fenced("", visible)]);
+  const head = joinSections([`**Plan: ${totals}**\n`, visible === "" ? "" : fenced("", visible)]);
   const detailsOf = (group: PlanGroup, steps: readonly StepReport[]): Details => {
     const text = steps.length === 0 ? "" : collapsed(group, steps, view);
     return { group, text, bytes: Buffer.byteLength(text) + 1 };
@@ -109,11 +111,18 @@ function describeCuts(details: readonly Details[], { command = "keelson plan DIR
 }
 
 function collapsed(group: PlanGroup, steps: readonly StepReport[], view: PlanView): string {
-  const title = escapeControls(describeGroup(group)).replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  const title = htmlText(describeGroup(group));
   const lines = printSteps({ ...group, steps }, PLAIN, view)
     .split("\n")
     .map(diffLine);
   return `<details><summary>${title}</summary>\n\n${fenced("diff", lines.join("\n"))}\n</details>\n`;
+}
+
+/** Escapes text for an HTML element. A zero-width space keeps `@name` and `#1` from becoming a mention and a link. */
+export function htmlText(text: string): string {
+  return escapeControls(text).replace(/[&<>@#]/g, (sign) =>
+    "@#".includes(sign) ? `${sign}&#8203;` : `&#${sign.charCodeAt(0)};`,
+  );
 }
 
 /** Rewrites a plan line for a `diff` code block, in which GitHub and GitLab colour each line by its first character. */
@@ -125,7 +134,7 @@ function diffLine(line: string): string {
 }
 
 /** Wraps text in a Markdown code fence that is longer than any run of backticks in the text. */
-function fenced(language: string, text: string): string {
+export function fenced(language: string, text: string): string {
   const longest = [...text.matchAll(/`+/g)].reduce((most, [run]) => Math.max(most, run.length), 2);
   const fence = "`".repeat(longest + 1);
   return `${fence}${language}\n${text}${fence}\n`;

@@ -84,7 +84,7 @@ export function printWarnings({ warnings = [] }: PlanReport, paint: Paint, isCri
  * status. The digest appears there once the daemon or `keelson apply` has read the same files.
  */
 function describeWhen({ held: { digest, changes } }: PlanReport): string {
-  if (digest === undefined && changes === undefined) return "";
+  if (digest === undefined && !changes?.some((each) => each.digest !== "")) return "";
   return "A confirmation works only after the daemon or keelson apply has read these files.\n";
 }
 

@@ -322,6 +322,7 @@ function readinessFacts(
   context: ObserveContext,
 ): Pick<LiveRecord, "readiness" | "unready" | "inferred" | "pace"> {
   if (context.isPartial === true) return { readiness: undefined, unready: undefined, pace: undefined };
+  if (context.identity.assumesReady === true) return { readiness: "Current", unready: undefined, pace: undefined };
   const { kind, message, inferred } = readinessOf(object);
   if (kind === "Current") return { readiness: kind, unready: undefined, pace: undefined };
   return { readiness: kind, unready: context.mask?.text(message) ?? message, inferred, pace: paceOf(object) };

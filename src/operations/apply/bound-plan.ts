@@ -41,6 +41,10 @@ export function desiredDigest(desired: DesiredSet): Digest {
  */
 export function parseBoundPlan(text: string, from: string): BoundPlan {
   const value = parsed(text, from);
+  if (fieldOf(value, "base") !== undefined) {
+    const message = `${from} is from keelson plan --base, which knows no cluster, so it cannot be applied: plan again without --base`;
+    throw new KeelsonError("Refused", message, { object: from });
+  }
   if (!isJsonObject(value) || value.version !== 1 || !Array.isArray(value.steps))
     throw noPlan(from, 'it is not what "keelson plan -o json" prints (version 1)');
   const { set, path, cluster, desired } = value;

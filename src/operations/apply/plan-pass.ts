@@ -46,7 +46,15 @@ export async function planPass(
     const empty = { desired: "", steps: [], summary: {}, held: { objects: [] }, omitted: [] };
     return { version: 1, set: options.set, path: resolve(options.path), ...empty, problems: [missing] };
   }
-  const { opened, client, daemon } = await openPrediction(ports, { ...options, inputs }, signal);
+  return planOpened(await openPrediction(ports, { ...options, inputs }, signal), options, signal);
+}
+
+/** The plan of a reconcile loop that {@link openPrediction} has opened, with its warnings. */
+export async function planOpened(
+  { opened, client, daemon }: Awaited<ReturnType<typeof openPrediction>>,
+  options: PassOptions & { readonly addon?: string | undefined },
+  signal: AbortSignal,
+): Promise<PlanReport> {
   const planned = await reportPlan(opened, options, { client, signal });
   const warnings = [
     ...(await networkWarnings(client, planned.steps, signal)),

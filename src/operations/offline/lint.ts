@@ -152,7 +152,8 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
 const CLUSTER_SCOPED =
   /^(?:Cluster.+|.+Class|(?:Mutating|Validating).+|Namespace|Node|PersistentVolume|CustomResourceDefinition|APIService|CSIDriver|FlowSchema|PriorityLevelConfiguration)$/;
 
-function refAsWritten(manifest: ManifestObject): ObjectRef {
+/** An object's identity, as far as it is known without a cluster. */
+export function refAsWritten(manifest: ManifestObject): ObjectRef {
   const { apiVersion, kind, name } = manifest;
   const namespace = (CLUSTER_SCOPED.test(kind) ? manifest.namespace : namespaceOf(manifest)) ?? "";
   return { group: parseApiVersion(apiVersion).group, kind, namespace, name };

@@ -1,5 +1,5 @@
 import { LIMITS, tooManyEntries } from "../artifact/manifest.ts";
-import type { Workspace } from "./workspace.ts";
+import type { GitRunner } from "./workspace.ts";
 
 /** A file, link or submodule of a commit. */
 export interface Entry {
@@ -15,11 +15,11 @@ const PATHS_AT_ONCE = 100;
 
 /** Lists parts of a commit. It never lists the whole, because a repository may have millions of unrelated files. */
 export class CommitTree {
-  readonly #workspace: Workspace;
+  readonly #workspace: GitRunner;
   readonly #commit: string;
   readonly #asked: Set<string> = new Set();
 
-  constructor(workspace: Workspace, commit: string) {
+  constructor(workspace: GitRunner, commit: string) {
     this.#workspace = workspace;
     this.#commit = commit;
   }

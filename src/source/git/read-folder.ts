@@ -5,7 +5,7 @@ import { requireAddons } from "../artifact/require-addons.ts";
 import type { ScratchFile } from "../artifact/scratch-file.ts";
 import { scanDirectory } from "../directory/scan.ts";
 import { CommitTree, type Entry } from "./commit-tree.ts";
-import type { Workspace } from "./workspace.ts";
+import type { GitRunner } from "./workspace.ts";
 
 const [LINK, SUBMODULE] = ["120000", "160000"];
 const MAY_BE_RESOURCE = /\.(?:ya?ml|json|jsonnet)$|(?:^|\/)Kustomization$/;
@@ -21,12 +21,11 @@ const MAX_LINK_BYTES = 4096;
  * @throws KeelsonError InvalidArtifact if the folder is missing, incomplete, too large, or not an add-on directory
  */
 export async function readFolder(
-  workspace: Workspace,
+  workspace: GitRunner,
   { commit, folder }: { readonly commit: string; readonly folder: string },
   output: ScratchFile,
 ): Promise<FileTree> {
   const listing = new CommitTree(workspace, commit);
-  const prefix = folder === "" ? "" : `${folder}/`;
   const [above] = await listing.take([folder]);
   if (above !== undefined)
     throw invalid(`${quote(above.path)} is ${kindOf(above)}: name a folder of the repository after the //`);
@@ -42,9 +41,52 @@ export async function readFolder(
   tree.requireLinksInside(folder);
   const advice = "name the directory of all add-ons after the //";
   requireAddons(fileSystem, { onPackage: advice, onEmpty: advice }, root);
-  // Only a scan shows which other files the kustomizations name, and each of these may name more.
+  await addSharedFiles(tree, { workspace, listing, folder, output, added: new Set(entries.map(({ path }) => path)) });
+  return tree;
+}
+
+/**
+ * Like {@link readFolder}, but reads the folder as a checkout of it is read: it may be empty, its links may lead anywhere in the
+ * repository, and a submodule is an error of only that path. Undefined if the commit has no such folder.
+ */
+export async function readCheckedOut(
+  workspace: GitRunner,
+  { commit, folder }: { readonly commit: string; readonly folder: string },
+  output: ScratchFile,
+): Promise<FileTree | undefined> {
+  const [listing, tree, added] = [new CommitTree(workspace, commit), new FileTree(), new Set<string>()];
+  let entries = await listing.below(folder);
+  if (entries.length === 0) return undefined;
+  while (entries.length > 0) {
+    const targets = new Set<string>();
+    for (const [{ path }, member] of await copyBlobs(workspace, entries, output)) {
+      tree.add(path, member);
+      added.add(path);
+      if (member.kind === "link" && !member.target.startsWith("/"))
+        targets.add(posix.join(posix.dirname(path), member.target, "."));
+    }
+    const outside = [...targets].filter((path) => !/^\.\.?(?:\/|$)/.test(path) && !added.has(path));
+    const found = [...(await listing.take(outside))];
+    for (const path of outside) found.push(...(await listing.below(path)));
+    entries = found.filter(({ path }) => !added.has(path) && added.add(path));
+  }
+  await addSharedFiles(tree, { workspace, listing, folder, output, added });
+  return tree;
+}
+
+interface Reading {
+  readonly workspace: GitRunner;
+  readonly listing: CommitTree;
+  readonly folder: string;
+  readonly output: ScratchFile;
+  /** The paths that the tree has. */
+  readonly added: Set<string>;
+}
+
+/** Only a scan shows which other files the kustomizations name, and each of these may name more. */
+async function addSharedFiles(tree: FileTree, { workspace, listing, folder, output, added }: Reading): Promise<void> {
+  const [fileSystem, root, prefix] = [fileSystemOf(() => tree), posix.join(TREE_ROOT, folder), `${folder}/`];
   const listed = [folder];
-  const added = new Set(entries.map(({ path }) => path));
   while (folder !== "") {
     const needed: string[] = [];
     const needs = (path: string): void => void needed.push(posix.relative(TREE_ROOT, path));
@@ -64,7 +106,6 @@ export async function readFolder(
     if (named.length === 0) break;
     for (const [{ path }, member] of await copyBlobs(workspace, named, output)) tree.add(path, member);
   }
-  return tree;
 }
 
 function kindOf({ mode }: Entry): string {
@@ -72,7 +113,7 @@ function kindOf({ mode }: Entry): string {
 }
 
 async function copyBlobs(
-  workspace: Workspace,
+  workspace: GitRunner,
   entries: readonly Entry[],
   output: ScratchFile,
 ): Promise<ReadonlyMap<Entry, Member>> {

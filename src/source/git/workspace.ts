@@ -15,6 +15,9 @@ export interface GitCall extends Pick<Run, "input" | "onOutput"> {
   readonly signal?: AbortSignal;
 }
 
+/** Runs Git commands in one repository. */
+export type GitRunner = Pick<Workspace, "git">;
+
 /** Older versions ignore `GIT_CONFIG_COUNT` in silence, and with it the password and every restriction. */
 const OLDEST_GIT = { major: 2, minor: 31 } as const;
 const PREFIX = ".keelson-git-";
@@ -33,6 +36,11 @@ const CONFIG: GitConfig = [
   ["fetch.unpackLimit", "1"],
 ];
 
+/** The user's variables that Git gets. */
+export function gitEnvironment(environment: Variables): Variables {
+  return Object.fromEntries(Object.entries(environment).filter(([name]) => !DROPPED.test(name)));
+}
+
 /** A private, bare repository that lasts for one check. No state of Git, such as a lock file, can outlive it. */
 export class Workspace {
   readonly path: string;
@@ -44,7 +52,7 @@ export class Workspace {
       removeAbandoned(folder);
       return mkdtempSync(join(folder, PREFIX));
     });
-    this.environment = Object.fromEntries(Object.entries(environment).filter(([name]) => !DROPPED.test(name)));
+    this.environment = gitEnvironment(environment);
     this.signal = signal;
   }
 

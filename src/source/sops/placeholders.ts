@@ -1,5 +1,14 @@
-// What `lint` reads in the place of an encrypted value if it has no key.
+// What `lint` and `plan --base` read in the place of an encrypted value.
 import { contentDigest } from "../../manifest/index.ts";
+
+/** A value that was not decrypted. */
+export interface EncryptedValue {
+  /** Its path in the file. */
+  readonly key: string;
+  readonly ciphertext: string;
+  /** Its placeholder shows no change: it is a number or a boolean, or the kind, name or labels of its object are encrypted. */
+  readonly isOpaque: boolean;
+}
 
 /** A placeholder of the same type as the encrypted value. */
 export function placeholderFor(ciphertext: string): unknown {
@@ -13,5 +22,5 @@ export function placeholderFor(ciphertext: string): unknown {
 
 /** Whether a scalar may be a placeholder, or a text that was built from one. */
 export function mayBePlaceholder(value: unknown): boolean {
-  return value === false || value === 1 || /encr(?:ypted|[0-9a-f]{8})/.test(String(value));
+  return value === false || value === 1 || /encr[0-9a-f]{8}/.test(String(value));
 }

@@ -5,12 +5,13 @@ import {
   fieldOf,
   isJsonObject,
   type Leaf,
+  leavesOf,
   MASKED_ANNOTATION,
   stringifyJson,
   withMaskedLeaves,
 } from "../../object/index.ts";
 import { contentOf, type Format, isCiphertext, type Part } from "./ciphertext.ts";
-import { placeholderFor } from "./placeholders.ts";
+import { type EncryptedValue, placeholderFor } from "./placeholders.ts";
 import { runSops, type SopsOptions } from "./run-sops.ts";
 
 /** A decrypted file. */
@@ -28,6 +29,8 @@ export interface Plaintext {
  * `override`, each object gets an annotation that lists its decrypted fields.
  */
 export type Use = "input" | "manifest" | "override";
+
+const CIPHERTEXT = /ENC\[AES256_GCM,[^\]]*\]/g;
 
 /** A document before and after decryption. */
 interface Decrypted {
@@ -76,20 +79,56 @@ function confidentialIn({ plain, stored }: Decrypted): readonly unknown[] {
 const NOT_CONFIDENTIAL = /^(?:apiVersion|kind|metadata\.(?:name|namespace|labels\..*))$/;
 
 async function outputOf(
-  { text, format, documents }: Part,
+  part: Part,
   path: string,
   { options, signal }: { readonly options: SopsOptions; readonly signal: AbortSignal },
 ): Promise<Buffer> {
+  const { text, format } = part;
   if (format === undefined) return Buffer.from(text);
+  if (options.onCiphertext !== undefined) {
+    options.onCiphertext(path, encryptedValuesOf(part));
+    return withPlaceholders(part);
+  }
   try {
     return await runSops({ text, format }, options, signal);
   } catch (error) {
     if (options.onPlaceholders === undefined || !isKeelsonError(error, "NoDecryptionKey")) throw error;
     options.onPlaceholders(path);
-    if (format !== "yaml" && format !== "json")
-      return Buffer.from(text.replace(/^sops_.*\n/gm, "").replace(/ENC\[AES256_GCM,[^\]]*\]/g, "encrypted"));
-    return Buffer.from(documents.map((each) => stringifyJson(standInFor(each))).join("\n---\n"));
+    return withPlaceholders(part);
   }
+}
+
+function withPlaceholders({ text, format, documents }: Part): Buffer {
+  if (format === "yaml" || format === "json")
+    return Buffer.from(documents.map((each) => stringifyJson(standInFor(each))).join("\n---\n"));
+  return Buffer.from(withoutMetadata(text).replace(CIPHERTEXT, (each) => String(placeholderFor(each))));
+}
+
+/** Drops what sops adds to a dotenv or INI file. */
+function withoutMetadata(text: string): string {
+  return text.replace(/^sops_.*\n/gm, "").replace(/^\[sops\]\r?$[\s\S]*/m, "");
+}
+
+function encryptedValuesOf({ text, format, documents }: Part): readonly EncryptedValue[] {
+  if (format === "dotenv" || format === "ini")
+    return [...withoutMetadata(text).matchAll(/^([^=#;\n]+?) *= *(ENC\[.*)/gm)].map(
+      ([, key = "", ciphertext = ""]) => ({
+        key,
+        ciphertext,
+        isOpaque: false,
+      }),
+    );
+  return documents.map(contentOf).flatMap((content) => {
+    const leaves = leavesOf(content)
+      .filter(({ keys, value }) => keys[0] !== "sops" && isCiphertext(value))
+      .map(({ keys, value }) => ({ key: keys.join("."), ciphertext: String(value) }))
+      .filter(({ ciphertext }) => !ciphertext.endsWith("type:comment]"));
+    const hidesObject = fieldOf(content, "kind") !== undefined && leaves.some(({ key }) => NOT_CONFIDENTIAL.test(key));
+    return leaves.map((leaf) => ({
+      ...leaf,
+      isOpaque: hidesObject || typeof placeholderFor(leaf.ciphertext) !== "string",
+    }));
+  });
 }
 
 /** Returns the document's content with each encrypted value replaced by a placeholder of the same type. */

@@ -2,6 +2,7 @@ import { runProcess } from "../../async/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import type { Format } from "./ciphertext.ts";
+import type { EncryptedValue } from "./placeholders.ts";
 
 /** Options for decrypting files with sops. */
 export interface SopsOptions {
@@ -14,6 +15,8 @@ export interface SopsOptions {
    * callback gets the file's path. Use it only for validation.
    */
   readonly onPlaceholders?: ((file: string) => void) | undefined;
+  /** If set, sops never runs. Every file is read with placeholders, and this callback gets its encrypted values. */
+  readonly onCiphertext?: ((file: string, values: readonly EncryptedValue[]) => void) | undefined;
 }
 
 /** The variables that sops inherits, for age, PGP, Vault and cloud key services. */

@@ -1,0 +1,198 @@
+// `keelson plan --base`: compares a checkout with a Git revision, for each environment, without a cluster or a key.
+import { join } from "node:path";
+import { describeAbsence, environmentError } from "../../addons/index.ts";
+import { linkedController } from "../../async/index.ts";
+import type { Settings } from "../../config/index.ts";
+import { KeelsonError } from "../../errors/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { fieldOf, parseJson, stringifyJson } from "../../object/index.ts";
+import { SharedRenders } from "../../render/index.ts";
+import {
+  clientOfServer,
+  isSingleFile,
+  type OperationIo,
+  renderSettings,
+  sourceOfFiles,
+  startServer,
+} from "../../setup/index.ts";
+import {
+  ENVIRONMENTS_FOLDER,
+  type EncryptedValue,
+  isRemotePath,
+  type LocalCommit,
+  nodeFileSystem,
+  readLocalCommit,
+  workingTreeOf,
+} from "../../source/index.ts";
+import { type PassOptions, passOptions } from "../apply/open-loop.ts";
+import { Comparisons } from "./compare.ts";
+import { outcomeOfAddon } from "./one-addon.ts";
+import { NO_CHANGE, type Outcome } from "./outcome.ts";
+import type { ReviewedChange, ReviewReport } from "./report.ts";
+import { type Revision, type Sides, sideOf } from "./side.ts";
+
+const UNKNOWN: readonly string[] = [
+  "drift, pins, pauses and objects of other tools",
+  "what charts look up",
+  "the cluster's APIs, webhooks and policies",
+];
+
+/** One environment. `sides` is undefined if the checkout has removed it. */
+interface Case {
+  readonly name: string | undefined;
+  readonly sides: Sides | undefined;
+}
+
+/**
+ * Plans what a cluster that runs the revision `base` would do with the checkout. Reads no kubeconfig, runs no sops, and writes
+ * nothing to the checkout.
+ *
+ * @throws KeelsonError Unreadable if the directory or the revision cannot be read
+ */
+export async function review(
+  settings: Settings,
+  { base: revision, addon }: { readonly base: string; readonly addon?: string | undefined },
+  io: OperationIo,
+): Promise<ReviewReport> {
+  const { addonPath: path } = settings;
+  if (isRemotePath(path) || isSingleFile(settings))
+    throw new KeelsonError(
+      "InvalidFlag",
+      `DIR="${path}": --base needs the whole add-on directory, in a Git working tree`,
+      { object: "DIR" },
+    );
+  const head = await loadRevision(
+    settings,
+    { root: path, boundary: workingTreeOf(path), fileSystem: nodeFileSystem },
+    io,
+  );
+  const absence = describeAbsence(head.files);
+  if (absence !== undefined) throw new KeelsonError("Unreadable", absence, { object: path });
+  const commit = await readLocalCommit({ path, revision, environment: io.environment }, io.signal);
+  try {
+    const base = commit.files && (await loadRevision(settings, commit.files, io));
+    const cases = await casesOf({ base, head }, settings);
+    const { outcomes, kubeVersion } = await compareAll(cases, { settings, io, nothing: withoutFiles(head).files });
+    const shown =
+      addon === undefined
+        ? outcomes
+        : outcomeOfAddon(outcomes, { addon, path, sides: cases.map(({ sides }) => sides) });
+    return {
+      version: 1,
+      base: { revision, commit: commit.commit, ...(base === undefined && { isEmpty: true }) },
+      path,
+      kubeVersion,
+      unknown: [...UNKNOWN, ...(settings.overrides.length > 0 ? ["changes in the directories of --overrides"] : [])],
+      changes: grouped(cases, shown),
+    };
+  } finally {
+    commit.close();
+  }
+}
+
+/** Reads the files once, with all environments. */
+async function loadRevision(
+  settings: Settings,
+  files: Omit<NonNullable<LocalCommit["files"]>, "boundary"> & { readonly boundary: string | undefined },
+  io: OperationIo,
+): Promise<Revision> {
+  const encrypted = new Map<string, readonly EncryptedValue[]>();
+  const onCiphertext = (file: string, values: readonly EncryptedValue[]): void =>
+    void encrypted.set(file, [...(encrypted.get(file) ?? []), ...values]);
+  const source = sourceOfFiles({ ...settings, settleMs: 0, pruneSettleMs: 0 }, files, { ...io, onCiphertext });
+  source.select?.(settings.environment ?? foldersIn(files));
+  return { files: await source.load(io.signal), encrypted };
+}
+
+function foldersIn({ root, fileSystem }: Pick<NonNullable<LocalCommit["files"]>, "root" | "fileSystem">): string[] {
+  try {
+    return fileSystem.list(join(root, ENVIRONMENTS_FOLDER)).map(({ name }) => name);
+  } catch {
+    // The scan reports a folder that exists and cannot be read.
+    return [];
+  }
+}
+
+function withoutFiles({ files }: Revision): Revision {
+  const { environments: _, overrides: __, ...rest } = files;
+  const empty = { objects: [], problems: [], warnings: [], ignored: [], blank: new Set<string>(), nested: new Map() };
+  return { files: { ...rest, ...empty, files: 0 }, encrypted: new Map() };
+}
+
+/** A new environment is a new cluster, unless the base has no environments: then its clusters are about to choose one. */
+async function casesOf(
+  { base, head }: { readonly base: Revision | undefined; readonly head: Revision },
+  { environment: given }: Settings,
+): Promise<readonly Case[]> {
+  const error = given && environmentError(head.files, given);
+  if (error) throw new KeelsonError("Refused", error, { object: "--environment" });
+  const [before, after] = [base?.files.environments?.available ?? [], head.files.environments?.available ?? []];
+  const selections = given ? [given] : after.length === 0 ? [[]] : after.map((name) => [name]);
+  const cases: Case[] = [];
+  for (const selected of selections) {
+    const known = selected.filter((name) => before.includes(name));
+    const isNew = base === undefined || (before.length > 0 && selected.length > 0 && known.length === 0);
+    const sides = { base: await sideOf(isNew ? withoutFiles(head) : base, known), head: await sideOf(head, selected) };
+    cases.push({ name: selected.join(",") || undefined, sides });
+  }
+  const removed = given ? [] : before.filter((name) => !after.includes(name));
+  return [...cases, ...removed.map((name) => ({ name, sides: undefined }))];
+}
+
+async function compareAll(
+  cases: readonly Case[],
+  {
+    settings,
+    io,
+    nothing,
+  }: { readonly settings: Settings; readonly io: OperationIo; readonly nothing: ManifestSnapshot },
+): Promise<{ readonly outcomes: readonly Outcome[]; readonly kubeVersion: string }> {
+  const { kubeVersion, kubectl } = settings;
+  const empty = await startServer({ controllers: false, version: kubeVersion });
+  const client = clientOfServer(empty);
+  const { controller, unlink } = linkedController(io.signal);
+  const { signal } = controller;
+  try {
+    const renders = new SharedRenders(renderSettings(settings, io), { client, kubeVersion, signal });
+    const options = simulatedOptions(settings, io);
+    const comparisons = new Comparisons({
+      options,
+      renders,
+      kubeVersion,
+      namespace: kubectl.namespace,
+      nothing,
+      signal,
+    });
+    const message = "the environment was removed, so a cluster that uses it applies no further change";
+    const removed: Outcome = { ...NO_CHANGE, notCompared: [{ cause: "environment", message }] };
+    const outcomes = await Promise.all(cases.map(({ sides }) => (sides ? comparisons.compare(sides) : removed)));
+    const { body } = await client.raw("GET", "/version", { signal });
+    return { outcomes, kubeVersion: String(fieldOf(parseJson(body), "gitVersion")) };
+  } finally {
+    controller.abort();
+    unlink();
+    client.close();
+    await empty.close();
+  }
+}
+
+/** The user's prune settings, for a cluster that has no other writer and files that do not change. */
+function simulatedOptions(settings: Settings, io: OperationIo): PassOptions {
+  const options = passOptions({ ...settings, leaderElect: "always", pruneSettleMs: 0 }, io);
+  return { ...options, isForced: true, isForApply: true, assumesReady: true };
+}
+
+/** Joins the environments whose plans differ at most in the folder of an override. */
+function grouped(cases: readonly Case[], outcomes: readonly Outcome[]): readonly ReviewedChange[] {
+  const byText = new Map<string, ReviewedChange>();
+  for (const [at, outcome] of outcomes.entries()) {
+    const steps = outcome.steps.map(({ reason, ...step }) => ({
+      ...step,
+      reason: reason.replace(/_environments\/\S+/g, ""),
+    }));
+    const text = stringifyJson({ ...outcome, steps });
+    const known = byText.get(text) ?? { environments: [], ...outcome };
+    byText.set(text, { ...known, environments: [...known.environments, ...[cases[at]?.name ?? []].flat()] });
+  }
+  return [...byText.values()];
+}

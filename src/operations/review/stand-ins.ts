@@ -1,0 +1,224 @@
+// Creates in a simulated cluster what the compared add-ons need, and do not declare: Namespaces, CRDs and values.
+import { SYSTEM_NAMESPACE } from "../../addons/index.ts";
+import { isKeelsonError } from "../../errors/index.ts";
+import { type ApiResource, defineResource, type KubeClient } from "../../kube/index.ts";
+import { type ManifestObject, namespaceOf } from "../../manifest/index.ts";
+import {
+  fieldOf,
+  type JsonObject,
+  MODE_LABEL,
+  parseApiVersion,
+  parseJson,
+  SYSTEM_NAMESPACES,
+  stringifyJson,
+} from "../../object/index.ts";
+import { DESCRIPTOR_FILE, referencesOf, renderedPaths, type ValidPackage } from "../../source/index.ts";
+import { literalObjects } from "./scope.ts";
+import { renderedPackage, type Sides, type SourceAddon } from "./side.ts";
+
+const CRD = "CustomResourceDefinition";
+const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
+const CRDS = defineResource("apiextensions.k8s.io/v1", CRD, "customresourcedefinitions", { namespaced: false });
+/** Matches a variable without a default. */
+const VARIABLE = /(?<!\$)\$\{#?(\w+)(?!\w|:?[=-])/g;
+
+/** What the add-ons outside a scope give it, as far as that is known without a render. */
+export interface Surroundings {
+  readonly namespaces: readonly string[];
+  readonly crds: readonly ManifestObject[];
+}
+
+/** Finds the Namespaces and CRDs of the add-ons outside a scope. */
+export function surroundingsOf({ head }: Sides, scope: ReadonlySet<string>): Surroundings {
+  const outside = [...head.addons.values()].filter(({ name }) => !scope.has(name));
+  const namespaces = outside.flatMap((addon) => [
+    ...(addon.found?.kind === "valid" ? [addon.found.descriptor.metadata.namespace] : []),
+    ...literalObjects(addon).flatMap((each) => /^Namespace (.*)/.exec(each)?.[1] ?? []),
+  ]);
+  return { namespaces, crds: outside.flatMap(({ objects }) => objects.filter(({ kind }) => kind === CRD)) };
+}
+
+/** The stand-ins of one simulated cluster. */
+export class StandIns {
+  /** Sentences about the stand-ins that the source does not account for. */
+  readonly assumed: Set<string> = new Set();
+  /** The packages that have got placeholders, and whether one replaces a whole values file. */
+  readonly placeholders: Map<string, boolean> = new Map();
+  readonly #client: KubeClient;
+  readonly #surroundings: Surroundings;
+  /** The add-ons of the scope on both sides. */
+  readonly #addons: readonly SourceAddon[];
+  readonly #signal: AbortSignal;
+  /** The objects that a side declares, as `KIND NAME`, and the kinds of its CRDs, as `GROUP KIND`. */
+  readonly #declared: Set<string> = new Set([...SYSTEM_NAMESPACES].map((name) => `Namespace ${name}`));
+  /** The text of each stand-in, by `KIND NAME`. */
+  readonly #created: Map<string, string> = new Map();
+  readonly #versions: Map<string, Set<string>> = new Map();
+  #writes = 0;
+
+  constructor(
+    client: KubeClient,
+    context: { readonly surroundings: Surroundings; readonly addons: readonly SourceAddon[] },
+    signal: AbortSignal,
+  ) {
+    [this.#client, this.#surroundings, this.#addons, this.#signal] = [
+      client,
+      context.surroundings,
+      context.addons,
+      signal,
+    ];
+  }
+
+  /** Creates what one side lacks. `objects` are its objects after the renders. True if it has created something. */
+  async provide(addons: readonly SourceAddon[], objects: readonly ManifestObject[]): Promise<boolean> {
+    const before = this.#writes;
+    for (const object of objects) await this.#note(object);
+    for (const found of addons.flatMap((addon) => renderedPackage(addon) ?? [])) await this.#provideValues(found);
+    for (const object of objects) {
+      const resource = await this.#provideKind(object);
+      if (resource?.namespaced !== false)
+        await this.#provideNamespace(namespaceOf(object) ?? this.#client.defaultNamespace);
+    }
+    return this.#writes > before;
+  }
+
+  async #note(object: ManifestObject): Promise<void> {
+    const { kind, name, origin } = object;
+    if (kind === CRD) this.#declared.add(kindOfCrd(object));
+    else if (
+      kind === "Namespace" &&
+      origin.file.endsWith(`/${DESCRIPTOR_FILE}`) &&
+      this.#surroundings.namespaces.includes(name)
+    )
+      await this.#provideNamespace(name);
+    else if (kind === "Namespace" || namespaceOf(object) === SYSTEM_NAMESPACE) this.#declared.add(`${kind} ${name}`);
+  }
+
+  async #provideNamespace(name: string): Promise<void> {
+    if (this.#declared.has(`Namespace ${name}`) || !/^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/.test(name)) return;
+    const isKnown = this.#surroundings.namespaces.includes(name);
+    if (!isKnown && name !== SYSTEM_NAMESPACE) this.assumed.add(`The Namespace ${name} exists.`);
+    await this.#create(NAMESPACES, { name, ...(isKnown && { labels: { [MODE_LABEL]: "EnsureExists" } }) }, {});
+  }
+
+  /** A kind in a group of Kubernetes gets no stand-in, so that a typo stays an error. */
+  async #provideKind(object: ManifestObject): Promise<ApiResource | undefined> {
+    const [{ kind }, { group, version }, { discovery }] = [object, parseApiVersion(object.apiVersion), this.#client];
+    const served = await discovery.find({ group, version, kind }, this.#signal);
+    const key = `${group} ${kind}`;
+    if (served !== undefined || this.#declared.has(key) || !/^[a-z0-9-]+(?:\.[a-z0-9-]+)+$/.test(group)) return served;
+    if (!/^[A-Z][A-Za-z0-9]{0,50}$/.test(kind) || !/^v\d[a-z0-9]{0,20}$/.test(version)) return undefined;
+    const isBuiltIn = (await discovery.all(this.#signal)).some((each) => each.group === group);
+    if (isBuiltIn && ![...this.#versions.keys(), ...this.#declared].some((each) => each.startsWith(`${group} `)))
+      return undefined;
+    const versions = (this.#versions.get(key) ?? new Set<string>()).add(version);
+    this.#versions.set(key, versions);
+    const crds = [...this.#surroundings.crds, ...this.#addons.flatMap(({ objects }) => objects)];
+    const known = crds.find((each) => each.kind === CRD && kindOfCrd(each) === key);
+    if (known === undefined) this.assumed.add(`The cluster serves ${kind}.${group}. Its schema was not checked.`);
+    const annotations = { "api-approved.kubernetes.io": "unapproved, a stand-in" };
+    const spec = known === undefined ? openSpec(object, [...versions]) : fieldOf(parseJson(known.body), "spec");
+    await this.#create(CRDS, { name: known?.name ?? `${pluralOf(kind)}.${group}`, annotations }, { spec });
+    discovery.invalidate();
+    return discovery.find({ group, version, kind }, this.#signal);
+  }
+
+  async #provideValues(found: ValidPackage): Promise<void> {
+    for (const { kind, name, targetPath } of referencesOf(found)) {
+      if (this.#declared.has(`${kind} ${name}`)) continue;
+      const isFile = found.descriptor.spec.valuesFrom !== undefined && targetPath === undefined;
+      this.placeholders.set(found.name, isFile || this.placeholders.get(found.name) === true);
+      const what = isFile ? "no values" : "placeholders";
+      this.assumed.add(`${found.name} gets ${what} from ${kind} ${name}, which only the cluster has.`);
+      await this.#provideNamespace(SYSTEM_NAMESPACE);
+      const resource = defineResource("v1", kind, kind === "Secret" ? "secrets" : "configmaps");
+      const data = this.#placeholdersIn(kind, name);
+      await this.#create(
+        resource,
+        { name, namespace: SYSTEM_NAMESPACE },
+        { [kind === "Secret" ? "stringData" : "data"]: data },
+      );
+    }
+  }
+
+  /** Has the keys that either side reads, so that both get the same values. */
+  #placeholdersIn(kind: string, name: string): JsonObject {
+    const declared = this.#addons.flatMap(({ objects }) =>
+      objects.flatMap((each) =>
+        namespaceOf(each) === SYSTEM_NAMESPACE ? Object.keys(fieldOf(parseJson(each.body), "data") ?? {}) : [],
+      ),
+    );
+    const entries = this.#addons.flatMap((addon) => {
+      const found = renderedPackage(addon);
+      const references = found ? referencesOf(found).filter((each) => each.kind === kind && each.name === name) : [];
+      if (found?.descriptor.spec.substituteFrom !== undefined && references.length > 0)
+        return variablesIn(found).flatMap((key) => (declared.includes(key) ? [] : [[key, placeholder(key)]]));
+      return references.map(({ valuesKey: key = "values.yaml", targetPath }) => [
+        key,
+        targetPath === undefined ? "{}" : placeholder(key),
+      ]);
+    });
+    return Object.fromEntries(entries);
+  }
+
+  async #create(
+    resource: ApiResource,
+    metadata: JsonObject & { readonly name: string; readonly namespace?: string },
+    rest: JsonObject,
+  ): Promise<void> {
+    const { kind, group, version } = resource;
+    const body = stringifyJson({ apiVersion: group === "" ? version : `${group}/${version}`, kind, metadata, ...rest });
+    const { name, namespace = "" } = metadata;
+    if (this.#created.get(`${kind} ${name}`) === body) return;
+    this.#created.set(`${kind} ${name}`, body);
+    // An update, because another tool's server-side apply would hold the prune of an object that a side adopts.
+    const options = { fieldManager: "kubectl-create", signal: this.#signal };
+    await this.#client.create(resource, { namespace, name }, body, options).catch((error: unknown) => {
+      if (!isKeelsonError(error, "AlreadyExists")) throw error;
+      return this.#client.patch(resource, { namespace, name }, { type: "merge", body }, options);
+    });
+    this.#writes += 1;
+  }
+}
+
+function kindOfCrd({ body }: ManifestObject): string {
+  const spec = fieldOf(parseJson(body), "spec");
+  return `${fieldOf(spec, "group")} ${fieldOf(fieldOf(spec, "names"), "kind")}`;
+}
+
+/** A CRD that accepts any content. Its scope is a guess from the object. */
+function openSpec(object: ManifestObject, versions: readonly string[]): JsonObject {
+  const { kind, apiVersion, namespace } = object;
+  const isNamespaced = namespace !== undefined || (object.package !== undefined && !/^Cluster|Class$/.test(kind));
+  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
+  return {
+    group: parseApiVersion(apiVersion).group,
+    scope: isNamespaced ? "Namespaced" : "Cluster",
+    names: { kind, plural: pluralOf(kind) },
+    versions: versions.map((name, at) => ({ name, served: true, storage: at === 0, schema })),
+  };
+}
+
+function pluralOf(kind: string): string {
+  return `${kind
+    .toLowerCase()
+    .replace(/s$/, "se")
+    .replace(/(?<![aeo])y$/, "ie")}s`;
+}
+
+function variablesIn({ descriptor: { spec }, tree = new Map() }: ValidPackage): readonly string[] {
+  try {
+    const files = renderedPaths(spec, tree).map((path) => Buffer.from(tree.get(path)?.read() ?? []).toString());
+    const texts = [JSON.stringify([spec.patches, spec.images]), ...files];
+    return texts.flatMap((text) => [...text.matchAll(VARIABLE)].map(([, name = ""]) => name));
+  } catch (error) {
+    // The render fails with the same error, and reports it.
+    if (isKeelsonError(error)) return [];
+    throw error;
+  }
+}
+
+/** Valid in a name and in a label. */
+function placeholder(key: string): string {
+  return `placeholder-${key.toLowerCase().replace(/[^a-z0-9]+/g, "-")}`.slice(0, 40).replace(/-$/, "");
+}
