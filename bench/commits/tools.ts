@@ -3,7 +3,10 @@ import { join } from "node:path";
 import type { KubeObject } from "../../src/object/index.ts";
 import { eventually } from "../../test/control-plane/eventually.ts";
 import { file } from "../../test/integration/addon-fixture/manifests.ts";
-import { type Files, writeFiles } from "../../test/peers/manifests.ts";
+import { FLUX_NAMESPACE, Flux } from "../../test/peers/flux.ts";
+import { type Files, type Manifest, writeFiles } from "../../test/peers/manifests.ts";
+import { findPrograms, Processes } from "../../test/peers/processes.ts";
+import { Site } from "../../test/peers/site.ts";
 import type { Fixture } from "../fixture.ts";
 import { Daemon } from "../keelson.ts";
 import { findHelm } from "../parts/chart-load.ts";
@@ -26,9 +29,11 @@ export interface Tool {
 }
 
 /** The tools by their row in the table. */
-export const TOOLS: Readonly<Record<string, (fixture: Fixture) => Tool>> = {
+export const TOOLS: Readonly<Record<string, (fixture: Fixture) => Tool | Promise<Tool>>> = {
   Keelson: keelson,
   "Helm 4": helm,
+  "a Flux HelmRelease": (fixture) => flux(fixture, asHelmRelease),
+  "a Flux Kustomization": (fixture) => flux(fixture, asKustomization),
 };
 
 function chartOf({ name, version, objects }: Release): Files {
@@ -80,5 +85,44 @@ function helm({ home, kubeconfigPath }: Fixture): Tool {
       }
     },
     stop: async () => undefined,
+  };
+}
+
+/** Writes a release to the site's work tree, and returns the object that makes Flux deliver it. */
+type FluxUnit = (release: Release, on: { readonly flux: Flux; readonly site: Site }) => Manifest;
+
+const asKustomization: FluxUnit = ({ name, objects }, { flux, site }) => {
+  writeFiles(join(site.checkout, name), { "all.yaml": file(...objects) });
+  return flux.kustomization(name, `./${name}`);
+};
+
+const asHelmRelease: FluxUnit = (release, { flux, site }) => {
+  const { name } = release;
+  writeFiles(join(site.checkout, name), chartOf(release));
+  const sourceRef = { kind: "GitRepository", name: "site", namespace: FLUX_NAMESPACE };
+  // No Pod runs, so the default wait could only time out.
+  const noWait = { disableWait: true, disableWaitForJobs: true };
+  const spec = { chart: { spec: { chart: `./${name}`, sourceRef } }, install: noWait, upgrade: noWait };
+  return flux.helmRelease({ name, namespace: name, chart: name }, spec);
+};
+
+async function flux({ plane, home }: Fixture, unitOf: FluxUnit): Promise<Tool> {
+  const processes = new Processes(join(home, "flux-logs"));
+  const site = new Site(processes);
+  await site.start();
+  const on = { site, flux: new Flux({ plane, site, processes, programs: findPrograms("flux") }) };
+  await on.flux.install();
+  return {
+    async deliver(releases) {
+      const units = releases.map((release) => unitOf(release, on));
+      await on.flux.push({});
+      await on.flux.apply(...units);
+      // As later intervals would, so that Flux can repeat what has failed.
+      for (let pass = 0; pass < 3; pass++) await on.flux.reconcile();
+    },
+    async stop() {
+      site.stop();
+      await processes.stop({ keepLogs: false });
+    },
   };
 }

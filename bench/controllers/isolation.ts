@@ -17,13 +17,17 @@ export function isIsolated(): boolean {
 export async function runIsolated(parts: readonly PartName[], settings: Settings): Promise<void> {
   const isFew = settings.isQuick || parts.every((part) => part === "controllers-few");
   findPublicAddons(isFew ? FEW_ADDONS : ALL_ADDONS);
-  for (const peer of new Set(settings.controllers.map((id) => (id === "argo" ? id : "flux")))) run("programs", [peer]);
+  for (const peer of new Set(settings.controllers.map((id) => (id === "argo" ? id : "flux")))) installPeer(peer);
   run("isolated", [
     process.execPath,
     join(repositoryRoot, "bench/bench.mjs"),
     ...process.argv.slice(2),
     `--only=${parts.join(",")}`,
   ]);
+}
+
+export function installPeer(peer: string): void {
+  run("programs", [peer]);
 }
 
 function run(tool: string, args: readonly string[]): void {

@@ -6,6 +6,7 @@ import { BAD_COMMITS, type Commit, GOOD_COMMITS, versionOf } from "../../test/in
 import { applyAll, type Manifest } from "../../test/peers/manifests.ts";
 import type { Live } from "../api-client.ts";
 import { type Release, TOOLS, type Tool } from "../commits/tools.ts";
+import { installPeer } from "../controllers/isolation.ts";
 import { BenchError } from "../errors.ts";
 import { type Fixture, withFixture } from "../fixture.ts";
 import type { Settings } from "../options.ts";
@@ -24,11 +25,12 @@ type Outcome = "not installed" | "unchanged" | "half applied" | "applied";
 type Snapshot = ReadonlyMap<string, ReadonlyMap<string, unknown>>;
 
 export async function measureCommits({ progress }: Settings): Promise<readonly Section[]> {
+  installPeer("flux");
   const results = new Map<string, ReadonlyMap<string, Outcome>>();
   for (const [name, start] of Object.entries(TOOLS)) {
     progress(`commits: ${name}`);
     const outcomes = await withFixture(async (fixture) => {
-      const tool = start(fixture);
+      const tool = await start(fixture);
       return play(fixture, tool).finally(() => tool.stop());
     });
     if (![...outcomes.values()].includes("applied")) throw new BenchError(`${name} has applied no commit`);
@@ -47,7 +49,7 @@ export async function measureCommits({ progress }: Settings): Promise<readonly S
     {
       part: "commits",
       title: "Bad commits",
-      method: `Each of ${COMMITS.length} [commits](../test/integration/commits.case.ts) upgrades a chart of its own, and also changes a ConfigMap. A bad one has an object that cannot be applied. In a good one, an object needs another of the same commit. Each tool has its default settings and a new control plane, and the objects are compared once none has changed for ${QUIET_SECONDS} s. Helm runs once, so timing decides whether it applies a commit that changes a quota or a policy. A tool's total leaves out the commits whose first version it cannot install, and the bad ones that it applies in full.`,
+      method: `Each of ${COMMITS.length} [commits](../test/integration/commits.case.ts) upgrades a chart of its own, and also changes a ConfigMap. A bad one has an object that cannot be applied. In a good one, an object needs another of the same commit. Each tool has its default settings and a new control plane, and the objects are compared once none has changed for ${QUIET_SECONDS} s. Helm runs once, so timing decides whether it applies a commit that changes a quota or a policy. Flux reconciles three more times, and its HelmReleases do not wait for Pods, since none run. A tool's total leaves out the commits whose first version it cannot install, and the bad ones that it applies in full.`,
       comparison: {
         columns: ["default settings", "bad commits that change nothing", "good commits that look bad, and are applied"],
         rows,
