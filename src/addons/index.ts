@@ -22,6 +22,7 @@
  */
 
 export type { StepJudge } from "./check/index.ts";
+export { pauseKey } from "./config-maps/control.ts";
 export * from "./config-maps/index.ts";
 export * from "./control/index.ts";
 export {

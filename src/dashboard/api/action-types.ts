@@ -18,7 +18,7 @@ export type ActionName = ActionRequest["kind"];
 
 /** What an action would do to one object. */
 export interface PlannedStep {
-  readonly action: "create" | "apply" | "delete" | "release" | "hold" | "keep" | "none";
+  readonly action: "create" | "apply" | "recreate" | "delete" | "release" | "hold" | "keep" | "none";
   readonly object: ObjectName;
   readonly reason: string;
   readonly changes: readonly FieldChangeView[];

@@ -2,27 +2,29 @@ import type { OwnConfigMap, PinReport, StatusReport } from "../../addons/index.t
 import {
   type AddonView,
   type PauseTarget as ControlTarget,
+  pauseKey,
   removePauses,
   targetId,
   writeConfirmation,
   writePause,
 } from "../../addons/index.ts";
-import { type Clock, Limiter } from "../../async/index.ts";
-import { assertNever, KeelsonError } from "../../errors/index.ts";
+import { type Clock, Limiter, withTimeout } from "../../async/index.ts";
+import { assertNever, isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { Journal } from "../../journal/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { Logger } from "../../log/index.ts";
 import { equalJson, parseRefKey } from "../../object/index.ts";
-import type { PlanReport, RollbackTarget } from "../../operations/index.ts";
+import type { PlanReport } from "../../operations/index.ts";
 import { requestResume, requestRetry, requestRollback } from "../../operations/index.ts";
 import type { ActionRequest, ActionResult } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { Actor, DashboardActions, Preview } from "../api/ports.ts";
-import { controlOf } from "./control.ts";
+import { controlOf, pausesOf } from "./control.ts";
 import { controlAfter } from "./dry-run.ts";
 import type { DashboardHistory } from "./history.ts";
 import {
   confirmedNow,
+  gapsOf,
   previewPause,
   previewPrune,
   previewResume,
@@ -33,6 +35,9 @@ import {
 } from "./previews.ts";
 import { shortText } from "./texts.ts";
 import type { NewEntry } from "./timeline.ts";
+
+/** Shorter than the UI's own timeout of twenty seconds. */
+const PLAN_WITHIN_MS = 15_000;
 
 /** The dependencies of the dashboard's actions. */
 export interface ActionPorts {
@@ -66,19 +71,21 @@ export class DashboardControls implements DashboardActions {
     switch (request.kind) {
       case "confirm-prune":
         return previewPrune(view, request.digest);
-      case "rollback":
-        return this.#previewRollback(view, request, signal);
+      case "rollback": {
+        const { revision: to, addon } = request;
+        if (view.revision === undefined) return refusal("No revision is known yet.");
+        const diff = await this.#ports.history.diff({ from: view.revision, to, addon, isRollback: true }, signal);
+        return this.#fromPlan(request, signal, (plan) => previewRollback(diff, plan, addon));
+      }
       case "resume": {
         const pin = resumed(view.status(), request.addon);
         if (pin === undefined) return refusal("No revision is pinned.");
-        return {
-          ...previewResume(pin, await this.#planAfter(request, signal)),
-          source: view.sourceDigest(request.addon),
-        };
+        const preview = await this.#fromPlan(request, signal, (plan) => previewResume(pin, plan));
+        return { ...preview, source: view.sourceDigest(request.addon) };
       }
       case "retry":
         return view.status().addons?.some(({ name }) => name === request.addon) === true
-          ? previewRetry(request.addon, await this.#planAfter(request, signal))
+          ? this.#fromPlan(request, signal, (plan) => previewRetry(request.addon, plan))
           : refusal("The set has no such add-on.");
       case "pause":
         return previewPause(view, request.target);
@@ -86,10 +93,8 @@ export class DashboardControls implements DashboardActions {
         const { target } = request;
         if (!controlOf(view.status()).pauses.some((pause) => equalJson(pause.target, target)))
           return refusal("It is not paused.");
-        return {
-          ...previewUnpause(target, await this.#planAfter(request, signal)),
-          source: view.sourceDigest(target.kind === "addon" ? target.addon : undefined),
-        };
+        const preview = await this.#fromPlan(request, signal, (plan) => previewUnpause(target, plan));
+        return { ...preview, source: view.sourceDigest(target.kind === "addon" ? target.addon : undefined) };
       }
       default:
         return assertNever(request);
@@ -109,12 +114,42 @@ export class DashboardControls implements DashboardActions {
     return { message };
   }
 
-  /** Runs the real decision on a copy of the state, as if the request had been made. */
-  #planAfter(request: ActionRequest, signal: AbortSignal): Promise<PlanReport> {
+  /**
+   * Runs the real decision on a copy of the state, as if the request had been made and the pauses that delay it had ended.
+   * Refuses the action if that cannot show all of its deletions.
+   */
+  async #fromPlan(
+    request: ActionRequest,
+    signal: AbortSignal,
+    previewOf: (plan: PlanReport) => Preview,
+  ): Promise<Preview> {
     const { client, plan } = this.#ports;
-    return this.#plans.run(async () =>
-      plan(await controlAfter(client, (dry) => this.#do(request, { client: dry, by: "preview", signal })), signal),
-    );
+    const pauses =
+      request.kind === "unpause" ? [] : pausesOf(this.#view(), "addon" in request ? request.addon : undefined);
+    const requested = await controlAfter(client, (dry) => this.#do(request, { client: dry, by: "preview", signal }));
+    const ended = new Set(pauses.map(({ target }) => pauseKey(targetOf(target))));
+    const control = requested && {
+      ...requested,
+      data: Object.fromEntries(Object.entries(requested.data).filter(([key]) => !ended.has(key))),
+    };
+    const limit = withTimeout(signal, PLAN_WITHIN_MS);
+    const incomplete = (why: string): Preview =>
+      refusal(
+        `The preview is incomplete, so it cannot list all deletions: ${why}. Use keelson ${request.kind} instead.`,
+      );
+    try {
+      const planned = await this.#plans.run(() => plan(control, limit));
+      const [gap] = request.kind === "rollback" ? [] : gapsOf(planned);
+      if (gap !== undefined) return incomplete(gap);
+      const preview = previewOf(planned);
+      const delays = pauses.map(
+        ({ target, until }) => `${wordsOf(target)} is paused until ${until}: its changes happen only after the pause.`,
+      );
+      return { ...preview, warnings: [...delays, ...preview.warnings] };
+    } catch (error) {
+      if (signal.aborted || !isKeelsonError(error)) throw error;
+      return incomplete(limit.aborted ? "the plan takes too long" : shortText(error.message));
+    }
   }
 
   /** Runs the action, and returns a sentence that describes the result. */
@@ -134,9 +169,11 @@ export class DashboardControls implements DashboardActions {
           ? `Pinned to revision ${revision}. That version already runs, so nothing is undone.`
           : `Rolling back to revision ${revision}.`;
       }
-      case "resume":
+      case "resume": {
+        const hold = request.addon === undefined ? undefined : this.#view().status().hold;
         await requestResume(ports, { by, now }, request.addon);
-        return "The directory is applied again.";
+        return hold ? `The pin has ended. The set stays pinned to revision ${hold.revision}.` : "The pin has ended.";
+      }
       case "retry":
         await requestRetry(ports, { by, now }, request.addon);
         return "The failed step runs again.";
@@ -159,14 +196,6 @@ export class DashboardControls implements DashboardActions {
       default:
         return assertNever(request);
     }
-  }
-
-  async #previewRollback(view: AddonView, { revision, addon }: RollbackTarget, signal: AbortSignal): Promise<Preview> {
-    const { history } = this.#ports;
-    const { revision: newest } = view;
-    if (newest === undefined) return refusal("No revision is known yet.");
-    if (newest === revision) return refusal("This revision is already active.");
-    return previewRollback(await history.diff({ from: newest, to: revision, addon, isRollback: true }, signal), addon);
   }
 
   /**

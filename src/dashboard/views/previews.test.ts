@@ -18,25 +18,31 @@ const diff: RevisionDiff = {
   more: 2,
 };
 
-describe("previewRollback", () => {
-  it("lists each object, and warns of what is deleted along with one", () => {
-    const preview = previewRollback(diff);
-
-    expect(preview.summary).toContain("revision 7 (5 objects differ)");
-    expect(preview.steps.map(({ action, object }) => [action, object.name])).toEqual([
-      ["apply", "a"],
-      ["create", "b"],
-      ["delete", "c"],
-    ]);
-    expect(preview.steps[0]?.changes).toEqual(diff.objects[0]?.changes);
-    expect(preview.more).toBe(2);
-    expect(preview.warnings.join(" ")).toContain("Deleting a Namespace deletes everything");
-    expect(preview.refused).toBeUndefined();
-  });
-});
-
 const planOf = (...steps: readonly Partial<StepReport>[]) =>
   ({ steps: steps.map((step) => ({ reason: "", diff: [], ...step })), problems: [] }) as unknown as PlanReport;
+
+describe("previewRollback", () => {
+  const change = { path: "data.v", before: "2", after: "1" };
+  const plan = planOf({ action: "apply", object: name("ConfigMap", "a"), diff: [change] });
+
+  it("lists what the plan does, not how the revisions differ", () => {
+    expect(previewRollback(diff, plan, undefined)).toMatchObject({
+      summary: expect.stringContaining("revision 7 (1 object differs)"),
+      steps: [{ action: "apply", object: { name: "a" }, changes: [change] }],
+    });
+  });
+
+  it("says that the plan is incomplete, and then lists each deletion that the revisions suggest", () => {
+    const problems = [{ file: "", line: 0, message: "Namespace: cannot be listed" }];
+
+    const { steps, warnings, refused } = previewRollback(diff, { ...plan, problems }, undefined);
+
+    expect(steps.map(({ action, object }) => `${action} ${object.name}`)).toEqual(["apply a", "delete c"]);
+    expect(warnings).toContain("This preview may be incomplete: Namespace: cannot be listed");
+    expect(warnings.join(" ")).toContain("Deleting a Namespace deletes everything");
+    expect(refused).toBeUndefined();
+  });
+});
 
 describe("previewResume", () => {
   it("warns that a version which was rolled back automatically has no second rollback", () => {
@@ -61,25 +67,29 @@ it("shows all that a long prune deletes: the CRD first, and the rest by name or 
 });
 
 it("warns of the hooks that a rollback skips", () => {
-  const { warnings } = previewRollback({ ...diff, skippedHooks: ["pre-rollback Job undo of db"] });
+  const { warnings } = previewRollback({ ...diff, skippedHooks: ["pre-rollback Job undo of db"] }, planOf(), "db");
 
   expect(warnings).toContain("These hooks do not run: pre-rollback Job undo of db.");
 });
 
 it("passes on the warnings of the comparison", () => {
-  expect(previewRollback({ ...diff, warnings: ["A chart is upgraded."] }).warnings).toContain("A chart is upgraded.");
+  expect(previewRollback({ ...diff, warnings: ["A chart is upgraded."] }, planOf(), "db").warnings).toContain(
+    "A chart is upgraded.",
+  );
 });
 
 it("shows every deletion of a long rollback, and counts the changes that it leaves out", () => {
-  const objects = [
-    ...many.map(({ live }) => ({ object: nameOf(live.ref), change: "changed" as const, changes: [] })),
-    { object: nameOf(CRD), change: "removed" as const, changes: [] },
-  ];
+  const plan = planOf(
+    ...many.map(({ live }) => ({ action: "apply" as const, object: live.ref })),
+    { action: "apply", object: name("Job", "again"), recreates: true },
+    { action: "delete", object: CRD },
+  );
 
-  const { steps, more } = previewRollback({ from: 2, to: 1, objects, more: 5 });
+  const { steps, more } = previewRollback(diff, plan, undefined);
 
   expect(steps[0]).toMatchObject({ action: "delete", object: nameOf(CRD) });
-  expect(steps.length + more).toBe(606);
+  expect(steps.at(-1)).toMatchObject({ action: "recreate", object: { name: "again" } });
+  expect(steps.length + more).toBe(602);
 });
 
 it("shows an unpause's steps for its add-on, and every deletion that needs no confirmation", () => {

@@ -20,7 +20,7 @@ import type { Preview } from "../api/ports.ts";
 import { isTargeted } from "./control.ts";
 import { reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
-import { shortText } from "./texts.ts";
+import { changesOf, shortText } from "./texts.ts";
 
 const MAX_STEPS = 200;
 const GUARDED = "The usual prune safety rules apply to these deletions.";
@@ -81,38 +81,48 @@ export function confirmedNow({ engine }: Pick<AddonView, "engine">, given: strin
   return { digest, shown: { [digest]: (covered && shownIn(covered)) ?? [] } };
 }
 
-/** Previews a rollback: the differences between the target revision and the newest one. Pure. */
-export function previewRollback(diff: RevisionDiff, addon = "The set"): Preview {
-  const { to, objects, more, keptCrds, skippedHooks } = diff;
-  const steps = objects.map(({ object, change, changes }): PlannedStep => {
-    const reason = change === "removed" ? `not in revision ${to}` : `as in revision ${to}`;
-    return { action: ACTIONS[change], object, reason, changes };
-  });
-  const total = objects.length + more;
-  const summary = `${addon} is rolled back to revision ${to} (${counted(total, "object differs", "objects differ")}) and stays pinned until you resume.`;
-  const warnings = ["Changes to its files wait until then.", ...warningsOf(steps), ...(diff.warnings ?? [])];
+/** Previews a rollback, from the plan that follows it. `diff` adds what a plan does not say. Pure. */
+export function previewRollback(diff: RevisionDiff, plan: PlanReport, addon: string | undefined): Preview {
+  const { to, objects, keptCrds, skippedHooks, warnings: ofDiff = [] } = diff;
+  const planned = plannedFor(plan, addon);
+  // Going back must not wait for a complete plan, so the revisions supply the deletions that it may lack.
+  const listed = new Set(planned.steps.map(({ object }) => refKey(object)));
+  const possible = objects.flatMap(({ object, change }) =>
+    gapsOf(plan).length > 0 && change === "removed" && !listed.has(refKey(object))
+      ? stepOf("delete", object, `not in revision ${to}; the plan is incomplete, and cannot tell when it is deleted`)
+      : [],
+  );
+  const steps = [...planned.steps, ...possible];
+  const summary = `${addon ?? "The set"} is rolled back to revision ${to} (${differing(steps)}) and stays pinned until you resume.`;
+  const warnings = ["Changes to its files wait until then.", ...planned.warnings, ...warningsOf(steps), ...ofDiff];
   if (keptCrds !== undefined) warnings.push(`These CRDs keep their newest version: ${keptCrds.join(", ")}.`);
   if (skippedHooks !== undefined) warnings.push(`These hooks do not run: ${skippedHooks.join(", ")}.`);
-  const shown = previewOf(summary, steps, warnings);
-  return { ...shown, more: shown.more + more };
+  if (addon === undefined)
+    warnings.push(...(plan.pins ?? []).map((pin) => `${pin.addon} stays pinned to revision ${pin.revision}.`));
+  return previewOf(summary, steps, warnings);
 }
 
 /** Previews unpinning a revision (`resume`), from the plan that follows it. Pure. */
 export function previewResume({ addon, revision, automatic }: PinReport, plan: PlanReport): Preview {
   const { steps, warnings } = plannedFor(plan, addon);
-  const summary = `${addon ?? "The set"} is unpinned from revision ${revision} and follows the directory again: ${counted(steps.length, "object differs", "objects differ")}.`;
-  return previewOf(summary, steps, [...(automatic ? [UNPROTECTED] : []), ...warnings]);
+  const next = plan.hold ? `the set's pin to revision ${plan.hold.revision}` : "its files again";
+  const summary = `${addon ?? "The set"} is unpinned from revision ${revision} and follows ${next}: ${differing(steps)}.`;
+  return previewOf(summary, steps, [...(automatic ? [UNPROTECTED] : []), ...warnings, ...warningsOf(steps)]);
 }
 
 const UNPROTECTED =
   "If the files still have the version that failed, it is applied again, and is not rolled back a second time. A fix needs no resume.";
-const ACTIONS = { added: "create", changed: "apply", removed: "delete" } as const;
+
+/** What keeps a plan from seeing everything, such as a source or a kind that cannot be read. */
+export function gapsOf({ problems }: PlanReport): readonly string[] {
+  return problems.flatMap(({ file, message }) => (file === "" ? shortText(message) : []));
+}
 
 /** Previews retrying an add-on's failed step, and what follows if it succeeds. Pure. */
 export function previewRetry(addon: string, plan: PlanReport): Preview {
   const { steps, warnings } = plannedFor(plan, addon);
   const summary = `The failed step of ${addon} runs again now. Hooks that have succeeded are not repeated, and no generated value changes.`;
-  return previewOf(summary, steps, warnings);
+  return previewOf(summary, steps, [...warnings, ...warningsOf(steps)]);
 }
 
 /** Previews a pause. Pure. */
@@ -130,8 +140,8 @@ export function previewPause(view: Pick<AddonView, "engine">, target: PauseTarge
 /** Previews ending a pause, from the plan that follows it. Pure. */
 export function previewUnpause(target: PauseTargetView, plan: PlanReport): Preview {
   const { steps, warnings } = plannedFor(plan, addonOfTarget(target, plan));
-  const summary = `The pause ends: ${counted(steps.length, "object differs", "objects differ")}. Drift is reverted and changed manifests are applied immediately.`;
-  return previewOf(summary, steps, warnings);
+  const summary = `The pause ends: ${differing(steps)}. Drift is reverted and changed manifests are applied immediately.`;
+  return previewOf(summary, steps, [...warnings, ...warningsOf(steps)]);
 }
 
 /** The add-on of a target. Undefined, which stands for all, if the plan does not tell. */
@@ -146,21 +156,32 @@ function plannedFor(plan: PlanReport, addon: string | undefined): Pick<Preview, 
   const isMeant = (name: string | undefined): boolean => addon === undefined || name === addon;
   const steps = plan.steps.flatMap((step) => {
     const action = actionOf(step);
-    if (action !== "delete" && !isMeant(step.addon)) return [];
-    const reason = step.recreates ? `${step.reason}; it is deleted and created again` : step.reason;
-    return stepOf(action, step.object, reason);
+    if (!deletes(action) && !isMeant(step.addon)) return [];
+    const changes = step.action === "apply" ? changesOf(step.diff) : [];
+    return { ...stepOf(action, step.object, step.reason), changes };
   });
   const warnings = [
     ...(plan.packages ?? []).flatMap(({ name }) => (isMeant(name) ? upgradeWarning(name) : [])),
     ...(plan.warnings ?? []).flatMap((each) => (isMeant(each.addon) ? shortText(each.message) : [])),
     ...plan.problems.flatMap(({ addon: name, file, message }) =>
-      isMeant(name ?? addonOfFile(file)) ? shortText(`${file}: ${message}`) : [],
+      file !== "" && isMeant(name ?? addonOfFile(file)) ? shortText(`${file}: ${message}`) : [],
     ),
+    ...gapsOf(plan).map((gap) => `This preview may be incomplete: ${gap}`),
   ];
-  return { steps, warnings: [...warnings, ...warningsOf(steps)] };
+  return { steps, warnings };
 }
 
-function actionOf({ action, uid }: StepReport): PlannedStep["action"] {
+function deletes(action: PlannedStep["action"]): boolean {
+  return action === "delete" || action === "recreate";
+}
+
+function differing(steps: readonly PlannedStep[]): string {
+  const written = steps.filter(({ action }) => !["hold", "keep", "none"].includes(action));
+  return counted(written.length, "object differs", "objects differ");
+}
+
+function actionOf({ action, uid, recreates }: StepReport): PlannedStep["action"] {
+  if (recreates) return "recreate";
   if (action === "ensure") return "apply";
   // An object that exists and waits is deleted once its condition is met, without a confirmation.
   if (action === "wait") return uid === undefined ? "none" : "delete";
@@ -188,7 +209,7 @@ function previewOf(summary: string, steps: readonly PlannedStep[], warnings: rea
   const destroysData = ({ action, object }: PlannedStep): boolean =>
     action === "delete" && DATA_WARNINGS.has(object.kind);
   const shown = steps
-    .filter(({ action }, at) => at < MAX_STEPS || action === "delete")
+    .filter(({ action }, at) => at < MAX_STEPS || deletes(action))
     .sort((a, b) => Number(destroysData(b)) - Number(destroysData(a)));
   return { summary, steps: shown, more: steps.length - shown.length, warnings };
 }

@@ -1,6 +1,7 @@
 import type { FieldChangeView } from "../api/object-types.ts";
 
 const MAX_MESSAGE = 500;
+const MAX_FIELDS = 40;
 const MAX_VALUE = 400;
 
 /** Truncates a message. This is needed because an API server error can contain a whole object. */
@@ -31,4 +32,11 @@ export function changeOf(change: {
     ...(after === undefined ? {} : { after: valueText(after) }),
     ...(manager === undefined ? {} : { manager: shortText(manager, 128) }),
   };
+}
+
+/** Converts the first changes of one object for the UI. */
+export function changesOf(
+  diff: readonly { readonly path: string; readonly before?: unknown; readonly after?: unknown }[],
+): readonly FieldChangeView[] {
+  return diff.slice(0, MAX_FIELDS).map(({ path, before, after }) => changeOf({ path, before, after }));
 }
