@@ -5,7 +5,6 @@ import { createClient, type KubeClient, withToken } from "../kube/index.ts";
 import { silentLogger } from "../log/index.ts";
 import { plan } from "../operations/index.ts";
 import type { OperationIo } from "../setup/index.ts";
-import { readEnvironment, requireEnvironment } from "../sriov/controllers/api/index.ts";
 import type { Connection } from "./connect-when-configured.ts";
 
 /**
@@ -28,8 +27,7 @@ export function buildDashboard(
     ...ports,
     cluster: { name, context, server },
     controllers: shown,
-    sriovNamespace: shown.includes("sriov") ? requireEnvironment(io.environment).namespace : undefined,
-    isSriovPost16: readEnvironment(io.environment).isPost16,
+    sriovEnvironment: shown.includes("sriov") ? io.environment : undefined,
     clientOf,
     async plan(control, gone) {
       const done = new AbortController();

@@ -6,7 +6,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import type { SriovStatus } from "../../src/dashboard/index.ts";
 import { eventually, repositoryRoot } from "../control-plane/index.ts";
-import { DashboardDaemon, findChromium, OpenPages, startBrowser } from "./fixture/index.ts";
+import { DashboardDaemon, findChromium, OpenPages, seriousViolations, startBrowser } from "./fixture/index.ts";
 
 const chromium = findChromium();
 const title = "the SR-IOV operator's page";
@@ -79,6 +79,37 @@ if (chromium.kind === "missing") {
       for (const { name, vfsThere, vfsAsked } of nodes)
         expect(text).toContain(`${name}In sync${vfsThere} of ${vfsAsked}`);
       expect(await page.getByRole("navigation").textContent()).toBe("SR-IOV");
+    });
+
+    it("shows an invalid policy and a held change as keelson sriov status does, also at 360 pixels", async () => {
+      const server = /server: (\S+)/.exec(readFileSync(kubeconfig, "utf8"))?.[1];
+      const create = async (group: string, kind: string, plural: string, rest: object) => {
+        const body = JSON.stringify({ apiVersion: `${group}/v1`, kind, metadata: { name: "x" }, ...rest });
+        const url = `${server}/apis/${group}/v1/namespaces/sriov-network-operator/${plural}?fieldManager=sriov-network-operator`;
+        const response = await fetch(url, { method: "POST", body, headers: { "content-type": "application/json" } });
+        expect(response.status, await response.text()).toBe(201);
+      };
+      const group = "sriovnetwork.openshift.io";
+      await create(group, "SriovNetworkNodePolicy", "sriovnetworknodepolicies", {
+        spec: { resourceName: "no blanks", nodeSelector: {}, numVfs: 1, nicSelector: { vendor: "8086" } },
+      });
+      await create("k8s.cni.cncf.io", "NetworkAttachmentDefinition", "network-attachment-definitions", {
+        spec: { config: "{}" },
+      });
+      await create(group, "SriovNetwork", "sriovnetworks", { spec: { resourceName: "r" } });
+      const { problems } = JSON.parse(daemon.run("sriov", "status", "-o", "json")) as SriovStatus;
+      const ofX = problems.filter(({ object }) => /[ /]x$/.test(object));
+      expect(ofX.map(({ message }) => message)).toEqual([
+        expect.stringContaining("needs confirmation"),
+        expect.stringContaining("no blanks"),
+      ]);
+      await eventually("the daemon has read them", async () => (await daemon.get<SriovStatus>("/sriov")).problems[1]);
+
+      const page = await pages.open(browser, await daemon.visit(), { viewport: { width: 360, height: 780 } });
+
+      for (const { object, message } of ofX) await page.locator("li", { hasText: object + message }).waitFor();
+      expect(await seriousViolations(page)).toEqual([]);
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(360);
     });
   });
 }

@@ -229,6 +229,7 @@ export const MOCK_REVISIONS: Revisions = {
   revisions: [
     {
       revision: 12,
+      look: { tone: "good", label: "Active" },
       at: ago(95),
       cause: "dns/coredns.yaml changed",
       objects: 34,

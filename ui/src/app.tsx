@@ -1,4 +1,4 @@
-import type { JSX } from "preact";
+import { Fragment, type JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { ActionDialog } from "./actions/action-dialog.tsx";
 import { SignIn } from "./actions/sign-in.tsx";
@@ -28,7 +28,7 @@ const TITLES: Readonly<Record<Route["page"], string>> = {
 
 /** The whole dashboard. */
 export function App(): JSX.Element {
-  const { route, dialog, cluster, controllers } = useStore();
+  const { route, dialog, cluster, controllers, session } = useStore();
   const { params } = route.value;
   // If only the SR-IOV operator runs, its page is the start page.
   const page = route.value.page === "overview" && !controllers.value.includes("addon") ? "sriov" : route.value.page;
@@ -38,8 +38,10 @@ export function App(): JSX.Element {
   const open = dialog.value;
   return (
     <>
-      <Shell>{pageOf(page)}</Shell>
-      {open?.kind === "action" && <ActionDialog request={open.request} />}
+      <Shell>
+        <Fragment key={session.value}>{pageOf(page)}</Fragment>
+      </Shell>
+      {open?.kind === "action" && <ActionDialog key={session.value} request={open.request} />}
       {open?.kind === "sign-in" && <SignIn next={open.next} />}
       <Toasts />
     </>

@@ -47,6 +47,15 @@ export class Store {
     const state = this.overview.value;
     return state.kind === "ready" ? state.value.controllers : ["addon"];
   });
+  /** Whether the state that is shown may no longer be true, because Keelson or the API server does not answer. */
+  readonly isStale: ReadonlySignal<boolean> = computed(() => {
+    const [state, { kind }] = [this.overview.value, this.connection.value];
+    return kind === "lost" || kind === "refused" || (state.kind === "ready" && !state.value.isReachable);
+  });
+  /** Incremented when the user changes. The pages then start afresh, without the former user's data. */
+  readonly session: Signal<number> = signal(0);
+  /** Incremented when Keelson or the API server is back. All data is then fetched again. */
+  readonly connections: Signal<number> = signal(0);
   /** Incremented whenever pages should refetch their data. */
   readonly version: Signal<number> = signal(0);
   /** The newest timeline entry, so that pages can show an object's events live. */
@@ -66,7 +75,9 @@ export class Store {
     this.#connection = new Connection({
       open: (abort) => api.events(abort),
       onEvent: (event) => this.#onEvent(event),
-      onState: (state) => this.#onState(state),
+      onState: (state) => {
+        this.connection.value = state;
+      },
       now: () => Date.now(),
       random: () => Math.random(),
       sleep,
@@ -77,6 +88,15 @@ export class Store {
   start(): void {
     void this.#connection.run(new AbortController().signal);
     this.#askWho();
+    let wasStale = false;
+    this.isStale.subscribe((isStale) => {
+      // Events were missed meanwhile, and requests have failed.
+      if (wasStale && !isStale) {
+        this.connections.value = this.connections.peek() + 1;
+        this.#onReload();
+      }
+      wasStale = isStale;
+    });
     setInterval(() => {
       if (document.visibilityState === "visible") this.#tick();
     }, TICK_MS);
@@ -90,7 +110,7 @@ export class Store {
 
   /** Fetches the object rows on first use. */
   wantRows(): void {
-    if (this.#rowsWanted) return;
+    if (this.#rowsWanted && this.rows.peek().kind !== "failed") return;
     this.#rowsWanted = true;
     this.#fetchRows();
   }
@@ -100,14 +120,19 @@ export class Store {
     this.#connection.retry();
   }
 
-  /** Signs in with a token, or signs out, and refetches everything. */
+  /** Signs in with a token, or signs out, and forgets all data. */
   signIn(token: string | undefined): void {
     this.api.setToken(token);
-    this.me.value = undefined;
+    this.#rowsWanted = false;
+    batch(() => {
+      this.me.value = undefined;
+      this.overview.value = { kind: "loading" };
+      this.rows.value = { kind: "loading" };
+      this.latest.value = undefined;
+      this.session.value += 1;
+    });
     this.#askWho();
-    this.#connection.retry();
-    this.#bumpVersion();
-    if (this.#rowsWanted) this.#fetchRows();
+    this.#connection.restart();
   }
 
   showToast(tone: Toast["tone"], text: string): void {
@@ -121,12 +146,22 @@ export class Store {
     this.toasts.value = this.toasts.value.filter((toast) => toast.id !== id);
   }
 
+  /** Ignores the answer if the user has changed since the request. */
+  #ask<T>(request: Promise<T>, onValue: (value: T) => void, onError: (error: unknown) => void): void {
+    const session = this.session.peek();
+    request.then(
+      (value) => session === this.session.peek() && onValue(value),
+      (error: unknown) => session === this.session.peek() && onError(error),
+    );
+  }
+
   #askWho(): void {
-    this.api.me().then(
+    this.#ask(
+      this.api.me(),
       (me) => {
         this.me.value = me;
       },
-      (error: unknown) => {
+      (error) => {
         if (!(error instanceof ApiFailure) || error.kind !== "unauthenticated" || this.api.token === undefined) return;
         this.showToast("bad", "This token or key is invalid, or has expired.");
         this.signIn(undefined);
@@ -135,22 +170,15 @@ export class Store {
   }
 
   #fetchRows(): void {
-    this.api.objects().then(
+    this.#ask(
+      this.api.objects(),
       (rows) => {
         this.rows.value = { kind: "ready", value: new Map(rows.map((row) => [row.key, row])) };
       },
-      (error: unknown) => {
+      (error) => {
         this.rows.value = afterFailure(this.rows.value, error);
-        this.#rowsWanted = false;
       },
     );
-  }
-
-  #onState(state: ConnectionState): void {
-    const isBack = state.kind === "live" && this.connection.value.kind === "lost";
-    this.connection.value = state;
-    // Reload, because events were missed while disconnected.
-    if (isBack) this.#onReload();
   }
 
   #onEvent({ event, data }: StreamEvent): void {

@@ -180,4 +180,6 @@ export interface ProblemView {
   /** 1-based; 0 for the whole file. */
   readonly line: number;
   readonly message: string;
+  /** The file is valid, but this manifest has no mode label. */
+  readonly isSkipped?: true;
 }

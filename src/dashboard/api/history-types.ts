@@ -1,3 +1,4 @@
+import type { Appearance } from "../../appearance/index.ts";
 import type { PinView } from "./control-types.ts";
 import type { FieldChangeView, ObjectName } from "./object-types.ts";
 
@@ -26,12 +27,25 @@ export interface RevisionView {
   readonly version?: string;
   /** The add-ons whose version in this revision was later undone by an automatic rollback. */
   readonly rejected?: readonly string[];
+  /** What became of it; absent if it was simply superseded. */
+  readonly look?: Appearance;
+}
+
+/** An upgrade that has failed or waits, and so has no revision. */
+export interface UnappliedView {
+  readonly addon: string;
+  readonly look: Appearance;
+  /** Absent if it is the current attempt. */
+  readonly at?: string;
+  readonly version?: string | undefined;
+  readonly message: string;
 }
 
 /** The history page. */
 export interface Revisions {
   /** Newest first. */
   readonly revisions: readonly RevisionView[];
+  readonly unapplied?: readonly UnappliedView[];
   readonly hold?: PinView;
   readonly pins?: readonly PinView[];
   /** The revision that a rollback restores by default. Skips versions that were rolled back automatically. */

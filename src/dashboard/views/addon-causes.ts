@@ -200,6 +200,8 @@ const UNAPPLIED: Readonly<Record<string, string>> = {
   failed: "cannot be applied",
   fighting: "has a field manager conflict",
   waiting: "is waiting",
+  paused: "is paused and out of sync",
+  omitted: "is skipped",
 };
 
 function unappliedObjects(input: CauseInput): readonly Cause[] {

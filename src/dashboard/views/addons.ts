@@ -5,7 +5,7 @@ import type { AddonStatus, AddonView, FileStatus, StatusReport } from "../../add
 import { byUrgency } from "../../addons/index.ts";
 import type { ObjectState, ReadinessView } from "../../appearance/index.ts";
 import { appearanceOfAddon, describeChart } from "../../appearance/index.ts";
-import { compareText } from "../../object/index.ts";
+import { compareText, describeRef } from "../../object/index.ts";
 import { latestNotes, statusOfAddon } from "../../operations/index.ts";
 import type { Addon, AddonFile, Cause, ProblemView } from "../api/addon-types.ts";
 import type { PauseView } from "../api/control-types.ts";
@@ -96,9 +96,12 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   return { count: all.length, ready: all.filter(({ state }) => state === "ready").length, groups, troubled };
 }
 
-/** The errors in files and settings, with messages of bounded length. */
-export function problemsOf({ problems }: StatusReport): readonly ProblemView[] {
-  return problems.map((problem) => ({ ...problem, message: shortText(problem.message) }));
+/** The errors in files and settings, and the manifests that are skipped, with messages of bounded length. */
+export function problemsOf({ problems, objects }: StatusReport): readonly ProblemView[] {
+  const skipped = objects.flatMap(({ state, object, file = "", line = 0, message }): readonly ProblemView[] =>
+    state === "omitted" ? [{ file, line, message: `${describeRef(object)}: ${message}`, isSkipped: true }] : [],
+  );
+  return [...problems, ...skipped].map((problem) => ({ ...problem, message: shortText(problem.message) }));
 }
 
 /** The add-ons in the order in which `keelson status` prints them. */

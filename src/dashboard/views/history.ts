@@ -1,3 +1,4 @@
+import type { StatusReport } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import type { RevisionSummary } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
@@ -10,10 +11,10 @@ import {
   readRevisionDiff,
 } from "../../operations/index.ts";
 import type { ObjectDiff, RevisionDiff, Revisions, RevisionView } from "../api/history-types.ts";
-import type { FieldChangeView } from "../api/object-types.ts";
 import { holdOf } from "./control.ts";
+import { lookOfRevision, unappliedOf } from "./revision-outcomes.ts";
 import { nameOf } from "./rows.ts";
-import { changeOf, shortText } from "./texts.ts";
+import { changesOf, shortText } from "./texts.ts";
 
 /** Where the revision history is stored in the cluster. */
 export interface HistoryPlace {
@@ -24,7 +25,6 @@ export interface HistoryPlace {
 }
 
 const MAX_OBJECTS = 200;
-const MAX_FIELDS = 40;
 
 /** Reads the revision history from the cluster, but only when a dashboard page needs it. */
 export class DashboardHistory {
@@ -42,20 +42,28 @@ export class DashboardHistory {
     return { ...this.#place, signal };
   }
 
-  async revisions(signal: AbortSignal, text?: string): Promise<Revisions> {
+  async revisions(signal: AbortSignal, text: string | undefined, status: StatusReport | undefined): Promise<Revisions> {
     const ports = this.ports(signal);
-    const { revisions, hold, pins, addon } = await readHistory(ports, text);
+    const history = await readHistory(ports, text, status);
+    const { revisions, hold, pins, addon } = history;
     const rejected = await findRejectedRevisions(ports, revisions);
     const newestFirst = revisions
       .map((summary): RevisionView => {
         const addons = rejected.get(summary.revision)?.filter((name) => name === (addon ?? name)) ?? [];
         const { version } = summary;
-        return { ...revisionOf(summary), ...(version && { version }), ...(addons.length > 0 && { rejected: addons }) };
+        const look = lookOfRevision(summary, { history, status, isRejected: addons.length > 0 });
+        return {
+          ...revisionOf(summary),
+          ...(look && { look }),
+          ...(version && { version }),
+          ...(addons.length > 0 && { rejected: addons }),
+        };
       })
       .sort((a, b) => b.revision - a.revision);
     const previous = addon === undefined ? previousOfSet(newestFirst, hold) : await previousOfAddon(ports, addon);
     return {
       revisions: newestFirst,
+      unapplied: unappliedOf(history, status),
       ...(previous !== undefined && { previous }),
       ...(pins && { pins: pins.map(holdOf) }),
       ...(hold === undefined ? {} : { hold: holdOf(hold) }),
@@ -137,10 +145,4 @@ function revisionOf(summary: RevisionSummary): RevisionView {
     removed,
     result: result === "failed" ? `${failed} failed` : result,
   };
-}
-
-function changesOf(
-  diff: readonly { readonly path: string; readonly before?: unknown; readonly after?: unknown }[],
-): readonly FieldChangeView[] {
-  return diff.slice(0, MAX_FIELDS).map(({ path, before, after }) => changeOf({ path, before, after }));
 }

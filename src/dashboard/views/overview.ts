@@ -58,8 +58,8 @@ export function overviewOf(input: OverviewInput): Overview {
     instance: status.instance,
     now: new Date(input.now).toISOString(),
     phase: phaseOf(status),
-    asDeclared: status.asDeclared,
-    healthy: status.healthy,
+    asDeclared: status.asDeclared && input.isReachable,
+    healthy: status.healthy && input.isReachable,
     since: new Date(input.since).toISOString(),
     isReachable: input.isReachable,
     leader: leaderOf(view),
@@ -86,7 +86,9 @@ function attentionOf(rows: readonly ObjectRowView[], { objects }: StatusReport):
     .sort((a, b) => OBJECT_STATES.indexOf(a.state) - OBJECT_STATES.indexOf(b.state));
   const unhealthy = rows.filter((row) => !NEEDS_ATTENTION.has(row.state) && isUnhealthy(row));
   const workloads = unhealthy.filter((row) => workloadResource(row) !== undefined).slice(0, MAX_ATTENTION / 2);
-  const shown = [...new Set([...workloads, ...troubled, ...unhealthy])].slice(0, MAX_ATTENTION);
+  const keys = new Set(objects.flatMap(({ object, state }) => (state === "paused" ? refKey(object) : [])));
+  const delayed = rows.filter(({ key }) => keys.has(key));
+  const shown = [...new Set([...workloads, ...troubled, ...unhealthy, ...delayed])].slice(0, MAX_ATTENTION);
   const beginnings = new Map(objects.map(({ object, since }) => [refKey(object), since]));
   return shown.map((row) => {
     const since = beginnings.get(row.key);

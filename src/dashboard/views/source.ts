@@ -5,7 +5,9 @@ import { type Clock, withTimeout } from "../../async/index.ts";
 import type { Change } from "../../engine/index.ts";
 import { KeelsonError } from "../../errors/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
+import { refKey } from "../../object/index.ts";
 import { readKeptFailures } from "../../operations/index.ts";
+import type { Environment } from "../../setup/index.ts";
 import type { Addon, AddonDetail } from "../api/addon-types.ts";
 import type { RevisionDiff, Revisions } from "../api/history-types.ts";
 import type { ObjectDetail, ObjectRowView } from "../api/object-types.ts";
@@ -21,6 +23,7 @@ import type { DashboardHistory } from "./history.ts";
 import { overviewOf, phaseOf } from "./overview.ts";
 import { readPods } from "./pods.ts";
 import { nameOf, rowsOf } from "./rows.ts";
+import { ServerProbe } from "./server-probe.ts";
 import { SriovReader } from "./sriov-reader.ts";
 import { entryOfChange, type NewEntry, Timeline } from "./timeline.ts";
 
@@ -30,10 +33,8 @@ export interface DashboardPorts {
   readonly clock: Clock;
   readonly cluster: ClusterName;
   readonly controllers: Overview["controllers"];
-  /** The SR-IOV operator's namespace; undefined if this process does not run the operator. */
-  readonly sriovNamespace: string | undefined;
-  /** Whether the SR-IOV operator behaves like upstream operator builds newer than 1.6. */
-  readonly isSriovPost16?: boolean;
+  /** The SR-IOV operator's variables; undefined if this process does not run the operator. */
+  readonly sriovEnvironment: Environment | undefined;
   readonly version: string;
   /** The add-on directory, instance name and `--set` name to show until the add-on controller reports its first status. */
   readonly path: string;
@@ -62,13 +63,16 @@ export class DashboardData implements DashboardSource, AddonObserver {
   readonly #timeline: Timeline = new Timeline();
   readonly #listeners: Set<DashboardListener> = new Set();
   readonly #sriov: SriovReader | undefined;
+  readonly #probe: ServerProbe;
   #phase: PhaseView = "starting";
   #since: number;
 
   constructor(ports: DashboardPorts) {
-    const { client, clock, sriovNamespace: namespace, isSriovPost16: isPost16 } = ports;
+    const { client, clock, health, sriovEnvironment } = ports;
     this.#ports = ports;
-    this.#sriov = namespace === undefined ? undefined : new SriovReader(client, { namespace, isPost16 }, clock);
+    this.#sriov = sriovEnvironment && new SriovReader(client, sriovEnvironment, clock);
+    const seemsUp = (): boolean => health.isAnswering && ports.view()?.engine.health.isReachable !== false;
+    this.#probe = new ServerProbe({ client, clock, seemsUp });
     this.#since = ports.clock.now();
   }
 
@@ -96,11 +100,15 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   subscribe(listener: DashboardListener): () => void {
     this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
+    const stop = this.#probe.watch(() => listener.onStatus());
+    return () => {
+      stop();
+      this.#listeners.delete(listener);
+    };
   }
 
   overview(): Overview {
-    const { cluster, controllers, version, clock, health, history } = this.#ports;
+    const { cluster, controllers, version, clock, history } = this.#ports;
     const view = this.#ports.view();
     if (view === undefined) return this.#startingOverview();
     const status = view.status();
@@ -113,8 +121,8 @@ export class DashboardData implements DashboardSource, AddonObserver {
       since: this.#since,
       view,
       status,
-      rows: this.#rowsOf(view),
-      isReachable: view.engine.health.isReachable && health.isAnswering,
+      rows: this.#rowsOf(view, status),
+      isReachable: this.#probe.isReachable,
       control: controlOf(status),
       revision: history.newest(view.revision, () => this.onStatus()),
       recent: this.#timeline.newest(RECENT),
@@ -190,18 +198,22 @@ export class DashboardData implements DashboardSource, AddonObserver {
   }
 
   revisions(signal: AbortSignal, addon?: string): Promise<Revisions> {
-    return this.#ports.history.revisions(signal, addon);
+    return this.#ports.history.revisions(signal, addon, this.#ports.view()?.status());
   }
 
   diff(from: number, to: number, signal: AbortSignal, addon?: string): Promise<RevisionDiff> {
     return this.#ports.history.diff({ from, to, addon }, signal);
   }
 
-  #rowsOf(view: AddonView): readonly ObjectRowView[] {
-    const control = this.#control(view);
+  #rowsOf(view: AddonView, status: StatusReport = view.status()): readonly ObjectRowView[] {
+    const control = controlOf(status);
+    const delayed = new Map(
+      status.objects.flatMap((each) => (each.state === "paused" ? [[refKey(each.object), each.message]] : [])),
+    );
     return rowsOf(view.engine, (desired) => {
       const pause = control.pauses.length === 0 ? undefined : pauseOf(control, desired);
-      return pause === undefined ? undefined : describePause(pause);
+      const change = delayed.get(desired.key);
+      return pause === undefined ? change : [change ?? [], describePause(pause)].flat().join("; ");
     });
   }
 
@@ -211,7 +223,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   /** The overview that is shown until the API server has responded. */
   #startingOverview(): Overview {
-    const { cluster, controllers, version, path, instance, set, clock, health } = this.#ports;
+    const { cluster, controllers, version, path, instance, set, clock } = this.#ports;
     const none = { desired: 0, converged: 0, pending: 0, failed: 0, blocked: 0, fighting: 0 };
     return {
       cluster,
@@ -225,7 +237,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
       asDeclared: false,
       healthy: false,
       since: new Date(this.#since).toISOString(),
-      isReachable: health.isAnswering,
+      isReachable: this.#probe.isReachable,
       leader: { kind: "unknown", reason: "the cluster has not responded yet" },
       pauses: [],
       counts: { ...none, paused: 0, held: 0, kept: 0, ready: 0, notReady: 0 },

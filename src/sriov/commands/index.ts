@@ -6,4 +6,4 @@
 export { sriovNamespace } from "./installation.ts";
 export { type Migration, sriovMigrate } from "./migrate.ts";
 export { type SriovObjectChange, type SriovPlan, sriovConfirm, sriovPlan } from "./plan.ts";
-export { sriovStatus } from "./status.ts";
+export { operatorStatus, sriovStatus } from "./status.ts";

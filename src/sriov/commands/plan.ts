@@ -42,7 +42,7 @@ export interface SriovPlan extends SriovPlanReport {
   readonly digest?: string;
 }
 
-interface ObjectPlan {
+export interface ObjectPlan {
   readonly operands: OperandPlan;
   readonly previews: readonly Preview[];
   readonly problems: readonly SriovProblem[];
@@ -192,6 +192,22 @@ export async function planObjects(cluster: SriovCluster, settings: Settings, io:
   }
 }
 
+/** {@link planObjects} in the running operator, which knows its variables and has stored the plan for its operands. */
+export async function planOfOperator(cluster: SriovCluster, variables: Environment): Promise<ObjectPlan> {
+  const [stored, previews] = await Promise.all([readStoredPlan(cluster), previewOthers(cluster, [], variables)]);
+  const notes = unsupportedInputs(cluster.config, readEnvironment(variables));
+  return objectPlan(cluster, { operands: stored ?? { changes: [], errors: [] }, previews }, notes);
+}
+
+function objectPlan(
+  { config }: SriovCluster,
+  plan: Omit<ObjectPlan, "problems">,
+  notes: readonly string[],
+): ObjectPlan {
+  const problems = notes.map((message) => ({ object: `SriovOperatorConfig ${config.name}`, message }));
+  return { ...plan, problems: [...problems, ...plan.previews.flatMap((preview) => preview.problems)] };
+}
+
 interface Inputs {
   readonly installation: Installation;
   readonly variables: Environment;
@@ -218,14 +234,13 @@ async function comparedObjects(
   const inputs = { installation, variables, manifests, isExplicit: hasOwn || manifests !== undefined };
   const [{ operands, notes }, previews] = await Promise.all([
     planOperands(cluster, inputs),
-    previewOthers(cluster, inputs),
+    previewOthers(cluster, installation.daemonSets, variables),
   ]);
   const newer = isPost16 ? undefined : ofUpstream && describeNewerUpstream(installation, ofUpstream);
   const older = ofUpstream && describeOlderUpstream(installation);
   const version = newer === undefined ? older : `${newer}: run Keelson with ${COMPATIBILITY}=${POST_16}`;
   const messages = [version ?? [], unsupportedInputs(cluster.config, readEnvironment(variables)), notes].flat();
-  const problems = messages.map((message) => ({ object: `SriovOperatorConfig ${cluster.config.name}`, message }));
-  return { operands, previews, problems: [...problems, ...previews.flatMap((preview) => preview.problems)] };
+  return objectPlan(cluster, { operands, previews }, messages);
 }
 
 /**
@@ -255,12 +270,13 @@ async function planOperands(
 
 async function previewOthers(
   { client, config, signal }: SriovCluster,
-  { installation, variables }: Inputs,
+  daemonSets: Installation["daemonSets"],
+  variables: Environment,
 ): Promise<readonly Preview[]> {
   const { namespace } = config;
   // The operator may run outside the cluster, where its environment variables cannot be read. So infer the missing settings
   // from the DaemonSets that it has deployed.
-  const specs = stringifyJson(installation.daemonSets.map(({ spec }) => spec));
+  const specs = stringifyJson(daemonSets.map(({ spec }) => spec));
   const deployedPrefix = /--resource-prefix=([^"]+)/.exec(specs)?.[1];
   const resourcePrefix = variables.RESOURCE_PREFIX ?? deployedPrefix ?? "openshift.io";
   const isOpenshift = specs.includes('"name":"CLUSTER_TYPE","value":"openshift"');

@@ -1,18 +1,27 @@
 import type { Settings } from "../../config/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
-import { type ApiResource, defineResource } from "../../kube/index.ts";
+import { type ApiResource, defineResource, type KubeClient } from "../../kube/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
-import { CONFIG_MAPS, DAEMON_SETS, itemsOf, SUPPORTED_NICS, textOf } from "../controllers/api/index.ts";
+import {
+  CONFIG_MAPS,
+  DAEMON_SETS,
+  type Environment,
+  itemsOf,
+  requireEnvironment,
+  SUPPORTED_NICS,
+  textOf,
+} from "../controllers/api/index.ts";
 import { caBundleOf, findObject, rolloutOf, WEBHOOK_CONFIGURATIONS, webhooksOf } from "../controllers/config/index.ts";
 import {
   type SriovProblem,
   type SriovStatusReport,
   statusReport,
+  surveyPolicies,
   surveyWorkloads,
 } from "../controllers/policies/index.ts";
 import { type SriovCluster, withSriovCluster } from "./cluster.ts";
 import { isRunning, listAll, podOf, readInstallation, SECRETS } from "./installation.ts";
-import { changesOf, planObjects } from "./plan.ts";
+import { changesOf, type ObjectPlan, planObjects, planOfOperator } from "./plan.ts";
 
 const NAMESPACES = defineResource("v1", "Namespace", "namespaces", { namespaced: false });
 const SERVICE_ACCOUNTS = defineResource("v1", "ServiceAccount", "serviceaccounts");
@@ -29,9 +38,25 @@ export function sriovStatus(settings: Settings, io: OperationIo): Promise<SriovS
     const { client, survey, signal } = cluster;
     const report = statusReport(survey, await surveyWorkloads(client, survey, { signal }));
     const checks = [checkMultus, checkNamespace, checkOperands, checkWebhooks].map((check) => check(cluster));
-    const found = await Promise.all([...checks, checkPlan(cluster, settings, io)].map(collect));
+    const found = await Promise.all([...checks, checkPlan(planObjects(cluster, settings, io))].map(collect));
     return { ...report, problems: [...found.flat(), ...report.problems] };
   });
+}
+
+/** The same for the running operator's dashboard, without the prerequisites, which the operator may not read. */
+export async function operatorStatus(
+  client: KubeClient,
+  variables: Environment,
+  signal: AbortSignal,
+): Promise<SriovStatusReport> {
+  const { namespace, isPost16 } = requireEnvironment(variables);
+  const survey = await surveyPolicies(client, namespace, { signal, isPost16 });
+  const [workloads, held] = await Promise.all([
+    surveyWorkloads(client, survey, { signal }),
+    collect(checkPlan(planOfOperator({ client, signal, survey, config: survey.cluster.config }, variables))),
+  ]);
+  const report = statusReport(survey, workloads);
+  return { ...report, problems: [...held, ...report.problems] };
 }
 
 async function collect(check: Problems): Promise<readonly SriovProblem[]> {
@@ -99,8 +124,8 @@ async function* checkWebhooks(cluster: SriovCluster): Problems {
   }
 }
 
-async function* checkPlan(cluster: SriovCluster, settings: Settings, io: OperationIo): Problems {
-  const plan = await planObjects(cluster, settings, io);
+async function* checkPlan(planning: Promise<ObjectPlan>): Problems {
+  const plan = await planning;
   for (const message of plan.operands.errors) yield { object: "Operands", message };
   for (const { object, action } of changesOf(plan))
     if (action === "confirm") yield { object, message: "a change needs confirmation: run keelson sriov plan" };

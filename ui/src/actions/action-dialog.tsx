@@ -2,7 +2,7 @@ import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
 import type { ActionPreview, ActionRequest, PlannedStep } from "../../../src/dashboard/api/action-types.ts";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { count, kindOf, nameOf, oneLine } from "../format.ts";
 import { Changes } from "../parts/changes.tsx";
 import { Icon } from "../parts/icon.tsx";
@@ -129,6 +129,7 @@ function Preview({ preview }: { readonly preview: ActionPreview }): JSX.Element 
 const ACTIONS: Readonly<Record<PlannedStep["action"], { readonly tone: Tone; readonly label: string }>> = {
   create: { tone: "good", label: "Create" },
   apply: { tone: "busy", label: "Apply" },
+  recreate: { tone: "bad", label: "Delete and create" },
   delete: { tone: "bad", label: "Delete" },
   release: { tone: "quiet", label: "Orphan" },
   hold: { tone: "hold", label: "Hold" },

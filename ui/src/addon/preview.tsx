@@ -5,6 +5,7 @@ import { Changes } from "../parts/changes.tsx";
 import { Panel } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
 import { Place } from "../parts/place.tsx";
+import { Scroller } from "../parts/scroller.tsx";
 
 /** The merged Helm values of an add-on's chart, and where each value was set. */
 export function ChartValues({ addon: { values, leftOut } }: { readonly addon: AddonDetail }): JSX.Element | null {
@@ -20,7 +21,7 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
       title="Values"
       aside={leftOut?.values ? `${count(leftOut.values, "more value")} in keelson values` : undefined}
     >
-      <div class="scroll-x">
+      <Scroller>
         <table class="fields overrides">
           <thead>
             <tr>
@@ -45,7 +46,7 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
             ))}
           </tbody>
         </table>
-      </div>
+      </Scroller>
     </Panel>
   );
 }

@@ -28,6 +28,7 @@ export class StreamRefused extends Error {
 
 /** The connection counts as lost after this long without data. The server sends data at least every five seconds. */
 export const SILENCE_MS = 12_000;
+const RESTART = Symbol("restart");
 const FIRST_DELAY_MS = 500;
 const LONGEST_DELAY_MS = 10_000;
 
@@ -39,6 +40,7 @@ export class Connection {
   readonly #ports: ConnectionPorts;
   #state: ConnectionState;
   #failures = 0;
+  #attempt: AbortController | undefined;
   #wake: () => void = () => {};
 
   constructor(ports: ConnectionPorts) {
@@ -58,10 +60,16 @@ export class Connection {
     }
   }
 
-  /** Retries now. Called when the network returns, the tab becomes visible, or the user signs in. */
+  /** Retries now. Called when the network returns or the tab becomes visible. */
   retry(): void {
     this.#failures = 0;
     this.#wake();
+  }
+
+  /** Ends the stream and opens a new one, because the user has changed. */
+  restart(): void {
+    this.#attempt?.abort(RESTART);
+    this.retry();
   }
 
   /**
@@ -70,6 +78,7 @@ export class Connection {
    */
   async #once(signal: AbortSignal): Promise<Error | undefined> {
     const attempt = new AbortController();
+    this.#attempt = attempt;
     const stop = (): void => attempt.abort();
     signal.addEventListener("abort", stop, { once: true });
     let hasReceived = false;
@@ -78,6 +87,7 @@ export class Connection {
       const parser = new EventStreamParser();
       watchdog.feed();
       for await (const text of await this.#ports.open(attempt.signal)) {
+        attempt.signal.throwIfAborted();
         watchdog.feed();
         hasReceived = true;
         this.#failures = 0;
@@ -86,6 +96,7 @@ export class Connection {
       }
       return hasReceived ? undefined : new Error("the server ended the connection");
     } catch (error) {
+      if (attempt.signal.reason === RESTART) return undefined;
       return error instanceof Error ? error : new Error(String(error));
     } finally {
       signal.removeEventListener("abort", stop);

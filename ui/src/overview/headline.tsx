@@ -3,16 +3,16 @@ import type { Counts, Overview } from "../../../src/dashboard/api/overview-types
 import { AddonLinks } from "../addon/link.tsx";
 import { count, duration } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
-import { PHASES, Status, type Tone } from "../parts/status.tsx";
+import { PHASES, Status, type Tone, UNKNOWN } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
 
 /** The overall state of all add-ons in large type, with the numbers of in-sync and healthy objects. */
 export function Headline({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { now } = useStore();
-  const { counts, phase, isReachable } = overview;
+  const { now, isStale } = useStore();
+  const { counts, phase } = overview;
   const groups = overview.addons?.groups ?? [];
-  const look = isReachable ? PHASES[phase] : { tone: "bad" as const, label: "API server unreachable" };
+  const look = isStale.value ? UNKNOWN : PHASES[phase];
   return (
     <section class={`hero tone-${look.tone}`} aria-label="State of the set">
       <div class="hero-sign">
@@ -20,12 +20,16 @@ export function Headline({ overview }: { readonly overview: Overview }): JSX.Ele
       </div>
       <div class="hero-text">
         <p class="hero-title">{look.label}</p>
-        <p class="hero-line">
-          {sentenceOf(overview)}{" "}
-          <span class="muted">
-            {look.label} for {duration(Math.max(0, now.value - Date.parse(overview.since)))}.
-          </span>
-        </p>
+        {isStale.value ? (
+          <p class="hero-line">This page cannot know the state of the cluster until the connection is back.</p>
+        ) : (
+          <p class="hero-line">
+            {sentenceOf(overview)}{" "}
+            <span class="muted">
+              {look.label} for {duration(Math.max(0, now.value - Date.parse(overview.since)))}.
+            </span>
+          </p>
+        )}
       </div>
       {groups.length > 0 && (
         <ul class="groups" aria-label="Add-ons by state">
@@ -45,7 +49,7 @@ export function Headline({ overview }: { readonly overview: Overview }): JSX.Ele
           ))}
         </ul>
       )}
-      {counts.desired > 0 && (
+      {counts.desired > 0 && !isStale.value && (
         <div class="pair">
           <Fact
             label="In sync"
@@ -61,12 +65,10 @@ export function Headline({ overview }: { readonly overview: Overview }): JSX.Ele
   );
 }
 
-function sentenceOf({ addons, isReachable, phase, asDeclared, healthy }: Overview): string {
-  if (!isReachable) return "Nothing can be written until the API server is reachable again.";
+function sentenceOf({ addons, phase }: Overview): string {
   if (phase === "starting" || addons === undefined) return "Reading the cluster's state.";
   if (addons.count === 0) return "The directory declares no objects.";
-  const ready = `${addons.ready.toLocaleString("en")} of ${count(addons.count, "add-on")} ready.`;
-  return asDeclared && healthy ? `${ready} No action needed.` : ready;
+  return `${addons.ready.toLocaleString("en")} of ${count(addons.count, "add-on")} ready.`;
 }
 
 type Part = readonly [count: keyof Counts & string, tone: Tone, label: string, filter: string];

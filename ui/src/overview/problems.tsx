@@ -4,11 +4,12 @@ import type { ProblemView } from "../../../src/dashboard/api/addon-types.ts";
 import type { AddonsSummary, AttentionRow, Overview } from "../../../src/dashboard/api/overview-types.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { versionOf } from "../addon/words.ts";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { kindOf, nameOf, oneLine, readable } from "../format.ts";
+import { SriovProblems, useSriovAttention } from "../pages/sriov.tsx";
 import { Empty, Panel } from "../parts/panel.tsx";
 import { Place } from "../parts/place.tsx";
-import { appearanceOfRow, Status } from "../parts/status.tsx";
+import { type Appearance, appearanceOfRow, Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { hrefOf } from "../router.ts";
 import { useStore } from "../store.ts";
@@ -25,13 +26,16 @@ const SHOWN = 100;
 /** Everything that needs attention, each with the reason and the place where it is declared. */
 export function Problems({ overview }: { readonly overview: Overview }): JSX.Element {
   const { attention, held, addons, asDeclared, healthy, pauses } = overview;
+  const { isStale } = useStore();
+  const sriov = useSriovAttention();
   const troubled = addons?.troubled ?? [];
   const asked = new Set(attention.filter(asksForCause).slice(0, ASKED));
   const problems = overview.problems.filter(({ addon }) => !troubled.some(({ status }) => status.name === addon));
-  const isEmpty = troubled.length + attention.length + problems.length === 0;
+  const isEmpty = troubled.length + attention.length + problems.length + (sriov?.length ?? 0) === 0;
+  const isCertain = !isStale.value && sriov !== undefined;
   return (
     <>
-      {isEmpty && asDeclared && healthy && held.objects.length + pauses.length === 0 && (
+      {isEmpty && isCertain && asDeclared && healthy && held.objects.length + pauses.length === 0 && (
         <Panel title="Needs attention">
           <Empty title="No action needed" icon="good">
             All objects are in sync and healthy: no failures, no held prunes, no problems in the files.
@@ -50,6 +54,7 @@ export function Problems({ overview }: { readonly overview: Overview }): JSX.Ele
             {attention.map((row) => (
               <ObjectProblem key={row.key} row={row} isAsked={asked.has(row)} />
             ))}
+            <SriovProblems problems={sriov?.slice(0, SHOWN) ?? []} />
           </ul>
         </Panel>
       )}
@@ -130,10 +135,13 @@ function CauseOf({ subject }: { readonly subject: string }): JSX.Element | null 
 }
 
 function FileProblem({ problem }: { readonly problem: ProblemView }): JSX.Element {
-  const { file, line, message } = problem;
+  const { file, line, message, isSkipped } = problem;
+  const look: Appearance = isSkipped
+    ? { tone: "warn", label: "Skipped" }
+    : { tone: "bad", label: file === "" ? "Settings" : "Invalid file" };
   return (
-    <li class="attention-item tone-bad">
-      <Status look={{ tone: "bad", label: file === "" ? "Settings" : "Invalid file" }} small />
+    <li class={`attention-item tone-${look.tone}`}>
+      <Status look={look} small />
       {file === "" ? <span class="row-name">Keelson</span> : <span class="row-name">{oneLine(file, 200)}</span>}
       <p class="attention-why">{oneLine(message, 500)}</p>
       {file !== "" && (

@@ -7,7 +7,7 @@ import { AddonOverrides } from "../addon/overrides.tsx";
 import { PauseButton } from "../addon/pause.tsx";
 import { ChartValues, PendingChanges } from "../addon/preview.tsx";
 import { Hooks, ObjectTree } from "../addon/tree.tsx";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { count, oneLine } from "../format.ts";
 import { HeldPrunes } from "../overview/held-prunes.tsx";
 import { Artifact } from "../parts/artifact.tsx";

@@ -5,7 +5,7 @@ import type { Addon } from "../../../src/dashboard/api/addon-types.ts";
 import { AddonLink } from "../addon/link.tsx";
 import { PauseButton } from "../addon/pause.tsx";
 import { versionOf } from "../addon/words.ts";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { count, oneLine, readable } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Empty, Ready } from "../parts/panel.tsx";

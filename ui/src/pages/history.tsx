@@ -1,7 +1,8 @@
 import type { JSX } from "preact";
-import type { ObjectDiff, Revisions, RevisionView } from "../../../src/dashboard/api/history-types.ts";
+import type { ObjectDiff, Revisions, RevisionView, UnappliedView } from "../../../src/dashboard/api/history-types.ts";
 import type { Overview } from "../../../src/dashboard/api/overview-types.ts";
-import { type Loaded, useLoaded } from "../api/loaded.ts";
+import type { Loaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { count, fullTime, kindOf, nameOf, oneLine, readable } from "../format.ts";
 import { Artifact } from "../parts/artifact.tsx";
 import { Changes } from "../parts/changes.tsx";
@@ -64,20 +65,44 @@ function useAddon(): string {
 }
 
 /**
- * A number that changes only when the newest revision or a pin changes. The revisions are refetched only then, because
+ * Changes only with the newest revision, a pin or the add-ons' states. The revisions are refetched only then, because
  * reading them queries the cluster.
  */
-function versionOf(overview: Loaded<Overview>): number {
-  if (overview.kind !== "ready") return 0;
-  const { revision, hold, pins = [] } = overview.value;
-  return (
-    (revision?.revision ?? 0) +
-    (hold === undefined ? 0.5 : 0) +
-    pins.reduce((sum, pin) => sum + pin.revision, hold?.revision ?? 0) * 1_000_000
-  );
+function versionOf(overview: Loaded<Overview>): string {
+  if (overview.kind !== "ready") return "";
+  const { revision, hold, pins, phase, addons } = overview.value;
+  return JSON.stringify([revision?.revision, hold, pins, phase, addons?.groups, addons?.troubled]);
 }
 
 function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
+  const { unapplied = [] } = history;
+  return (
+    <>
+      {unapplied.length > 0 && <Unapplied upgrades={unapplied} />}
+      <RevisionsOf history={history} />
+    </>
+  );
+}
+
+function Unapplied({ upgrades }: { readonly upgrades: readonly UnappliedView[] }): JSX.Element {
+  return (
+    <Panel title="Upgrades that were not applied">
+      <ul class="rows">
+        {upgrades.map(({ addon, look, at, version = "", message }) => (
+          <li key={`${addon} ${at}`} class={`attention-item tone-${look.tone}`}>
+            <Status look={look} small />
+            <span class="row-name">
+              {oneLine(`${addon} ${version}`, 160)} {at !== undefined && <Ago at={at} />}
+            </span>
+            <p class="attention-why">{oneLine(readable(message), 500)}</p>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  );
+}
+
+function RevisionsOf({ history }: { readonly history: Revisions }): JSX.Element {
   const store = useStore();
   const { revisions } = history;
   const [newest] = revisions;
@@ -90,7 +115,6 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   }
   const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
-  const active = newest.revision;
   // The rollback button returns to the selected revision. If the active revision is selected, the button uses the daemon's
   // default rollback target instead.
   const back = chosen === newest ? history.previous : chosen.revision;
@@ -100,12 +124,7 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
       <div class="column">
         <ol class="revisions">
           {revisions.map((revision) => (
-            <RevisionItem
-              key={revision.revision}
-              revision={revision}
-              isChosen={revision === chosen}
-              isActive={revision.revision === active}
-            />
+            <RevisionItem key={revision.revision} revision={revision} isChosen={revision === chosen} />
           ))}
         </ol>
       </div>
@@ -116,12 +135,8 @@ function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
   );
 }
 
-function RevisionItem(props: {
-  readonly revision: RevisionView;
-  readonly isChosen: boolean;
-  readonly isActive: boolean;
-}): JSX.Element {
-  const { revision, isChosen, isActive } = props;
+function RevisionItem(props: { readonly revision: RevisionView; readonly isChosen: boolean }): JSX.Element {
+  const { revision, isChosen } = props;
   const { page, params } = useStore().route.value;
   return (
     <li>
@@ -138,8 +153,7 @@ function RevisionItem(props: {
             <Ago at={revision.at} /> · {deltaOf(revision)}
           </small>
         </span>
-        {isActive && <Status look={{ tone: "good", label: "Active" }} small />}
-        {!isActive && revision.rejected !== undefined && <Status look={{ tone: "bad", label: "Rolled back" }} small />}
+        {revision.look !== undefined && <Status look={revision.look} small />}
       </a>
     </li>
   );

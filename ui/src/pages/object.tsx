@@ -2,11 +2,12 @@ import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { FieldView, ManifestView, ObjectDetail } from "../../../src/dashboard/api/object-types.ts";
 import { AddonLink } from "../addon/link.tsx";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { block, count, fullTime, kindOf, oneLine, readable } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
+import { Scroller } from "../parts/scroller.tsx";
 import { READINESS, STATES, Status } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
 import { Timeline } from "../parts/timeline.tsx";
@@ -180,7 +181,7 @@ function OwnerChoice(props: {
 function FieldTable({ fields }: { readonly fields: readonly FieldView[] }): JSX.Element {
   if (fields.length === 0) return <Empty title="None" />;
   return (
-    <div class="scroll-x">
+    <Scroller>
       <table class="fields">
         <thead>
           <tr>
@@ -223,7 +224,7 @@ function FieldTable({ fields }: { readonly fields: readonly FieldView[] }): JSX.
           ))}
         </tbody>
       </table>
-    </div>
+    </Scroller>
   );
 }
 

@@ -3,6 +3,7 @@ import type { ObjectDetail } from "../../../src/dashboard/api/object-types.ts";
 import { block, oneLine } from "../format.ts";
 import { Panel } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
+import { Scroller } from "../parts/scroller.tsx";
 
 /**
  * A table of an object's overridden fields. Shows the add-on's value and the override's value, and the file that each comes
@@ -13,7 +14,7 @@ export function Overrides({ detail }: { readonly detail: ObjectDetail }): JSX.El
   if (manifest === undefined || overridden.length === 0) return null;
   return (
     <Panel title="Overrides">
-      <div class="scroll-x">
+      <Scroller>
         <table class="fields overrides">
           <thead>
             <tr>
@@ -34,7 +35,7 @@ export function Overrides({ detail }: { readonly detail: ObjectDetail }): JSX.El
             ))}
           </tbody>
         </table>
-      </div>
+      </Scroller>
     </Panel>
   );
 }

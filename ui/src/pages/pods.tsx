@@ -1,6 +1,6 @@
 import { Fragment, type JSX } from "preact";
 import type { EventView, LogView, PodView, WorkloadPods } from "../../../src/dashboard/api/pod-types.ts";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { block, count, oneLine, readable } from "../format.ts";
 import { Icon } from "../parts/icon.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";

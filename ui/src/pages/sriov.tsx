@@ -1,8 +1,9 @@
 import type { JSX } from "preact";
 import type { SriovNode, SriovPolicy, SriovStatus } from "../../../src/dashboard/api/sriov-types.ts";
-import { useLoaded } from "../api/loaded.ts";
+import { useLoaded } from "../api/use-loaded.ts";
 import { count, oneLine } from "../format.ts";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
+import { Scroller } from "../parts/scroller.tsx";
 import { type Appearance, Status } from "../parts/status.tsx";
 import { useStore } from "../store.ts";
 
@@ -31,6 +32,34 @@ export function SriovPage(): JSX.Element {
   );
 }
 
+/** What the overview shows of SR-IOV: its problems, and the nodes that wait or have failed. Undefined until that is known. */
+export function useSriovAttention(): SriovStatus["problems"] | undefined {
+  const { api, now, controllers } = useStore();
+  const runs = controllers.value.includes("sriov");
+  const load = async (): Promise<SriovStatus | undefined> => (runs ? api.sriov() : undefined);
+  const state = useLoaded(`sriov ${runs}`, load, runs ? Math.floor(now.value / AGAIN_MS) : 0).state.value;
+  if (!runs) return [];
+  if (state.kind === "failed") return [{ object: "SR-IOV", message: state.message }];
+  if (state.kind === "loading" || state.value === undefined) return undefined;
+  const nodes = state.value.nodes.filter(({ note }) => note !== "");
+  return [...state.value.problems, ...nodes.map(({ name, note }) => ({ object: `Node ${name}`, message: note }))];
+}
+
+/** One list item for each problem. */
+export function SriovProblems({ problems }: Pick<SriovStatus, "problems">): JSX.Element {
+  return (
+    <>
+      {problems.map(({ object, message }) => (
+        <li key={`${object} ${message}`} class="attention-item tone-warn">
+          <Status look={{ tone: "warn", label: "SR-IOV" }} small />
+          <span class="row-name">{oneLine(object, 200)}</span>
+          <p class="attention-why">{oneLine(message, 600)}</p>
+        </li>
+      ))}
+    </>
+  );
+}
+
 function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
   const { policies, nodes, problems } = status;
   const inOrder = [...nodes].sort((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : 1));
@@ -39,13 +68,7 @@ function SriovOf({ status }: { readonly status: SriovStatus }): JSX.Element {
       {problems.length > 0 && (
         <Panel title="Needs attention">
           <ul class="rows">
-            {problems.map(({ object, message }) => (
-              <li key={`${object} ${message}`} class="attention-item tone-bad">
-                <Status look={{ tone: "bad", label: "Problem" }} small />
-                <span class="row-name">{oneLine(object, 200)}</span>
-                <p class="attention-why">{oneLine(message, 600)}</p>
-              </li>
-            ))}
+            <SriovProblems problems={problems} />
           </ul>
         </Panel>
       )}
@@ -74,7 +97,7 @@ function lookOf(node: SriovNode): Appearance {
 
 function Nodes({ nodes }: { readonly nodes: readonly SriovNode[] }): JSX.Element {
   return (
-    <div class="scroll-x">
+    <Scroller>
       <table class="sheet">
         <thead>
           <tr>
@@ -99,13 +122,13 @@ function Nodes({ nodes }: { readonly nodes: readonly SriovNode[] }): JSX.Element
           ))}
         </tbody>
       </table>
-    </div>
+    </Scroller>
   );
 }
 
 function Policies({ policies }: { readonly policies: readonly SriovPolicy[] }): JSX.Element {
   return (
-    <div class="scroll-x">
+    <Scroller>
       <table class="sheet">
         <thead>
           <tr>
@@ -126,6 +149,6 @@ function Policies({ policies }: { readonly policies: readonly SriovPolicy[] }): 
           ))}
         </tbody>
       </table>
-    </div>
+    </Scroller>
   );
 }

@@ -5,7 +5,7 @@ import { hrefOf, type Route } from "../router.ts";
 import { useStore } from "../store.ts";
 import { applyTheme, storedTheme, type Theme } from "../theme.ts";
 import { Icon, type IconName } from "./icon.tsx";
-import { PHASES, STATES, Status } from "./status.tsx";
+import { PHASES, STATES, Status, UNKNOWN } from "./status.tsx";
 
 const NAV: readonly (readonly [Route["page"], string, IconName, "addon" | "sriov"])[] = [
   ["overview", "Overview", "overview", "addon"],
@@ -17,8 +17,9 @@ const NAV: readonly (readonly [Route["page"], string, IconName, "addon" | "sriov
 
 /** The layout around every page. */
 export function Shell({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  const { isStale, session } = useStore();
   return (
-    <div class="shell">
+    <div class={isStale.value ? "shell is-stale" : "shell"}>
       <button type="button" class="skip button" onClick={() => document.getElementById("main")?.focus()}>
         Skip to the content
       </button>
@@ -27,7 +28,7 @@ export function Shell({ children }: { readonly children: ComponentChildren }): J
         <Cluster />
         <Navigation />
         <div class="side-foot">
-          <User />
+          <User key={session.value} />
           <ThemeChoice />
         </div>
       </header>
@@ -58,10 +59,11 @@ function Brand(): JSX.Element {
 }
 
 function BrandState(props: { readonly phase: keyof typeof PHASES; readonly set: string }): JSX.Element {
+  const { isStale } = useStore();
   return (
     <span class="brand-state">
       {props.set !== "" && <span class="muted">{oneLine(props.set, 40)}</span>}
-      <Status look={PHASES[props.phase]} small />
+      <Status look={isStale.value ? UNKNOWN : PHASES[props.phase]} small />
     </span>
   );
 }
@@ -108,20 +110,20 @@ function Navigation(): JSX.Element {
 function User(): JSX.Element {
   const store = useStore();
   const me = store.me.value;
-  const isSignedIn = store.api.hasClusterToken;
   return (
     <div class="user">
       <Icon name="user" />
       <span class="user-name" title={me?.user ?? ""}>
         {me === undefined ? "Not signed in" : oneLine(me.user, 60)}
       </span>
-      {isSignedIn ? (
-        <button type="button" class="link" onClick={() => store.signIn(undefined)}>
-          Sign out
-        </button>
-      ) : (
+      {!store.api.hasClusterToken && (
         <button type="button" class="link" onClick={() => (store.dialog.value = { kind: "sign-in" })}>
           Sign in
+        </button>
+      )}
+      {store.api.token !== undefined && (
+        <button type="button" class="link" onClick={() => store.signIn(undefined)}>
+          Sign out
         </button>
       )}
     </div>
@@ -176,6 +178,15 @@ function ConnectionBanner(): JSX.Element {
           <button type="button" class="button button-small" onClick={() => store.reconnect()}>
             Reconnect now
           </button>
+        </div>
+      )}
+      {state.kind === "live" && store.isStale.value && (
+        <div class="banner tone-bad">
+          <Icon name="bad" />
+          <span>
+            <strong>The API server does not answer.</strong> Keelson cannot know the cluster's state, and shows the last
+            that it saw.
+          </span>
         </div>
       )}
       {state.kind === "refused" && (

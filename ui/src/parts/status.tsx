@@ -5,6 +5,9 @@ import { Icon } from "./icon.tsx";
 
 export { type Appearance, PHASES, READINESS, STATES, type Tone } from "../../../src/appearance/index.ts";
 
+/** Stands in for a state that may no longer be true. */
+export const UNKNOWN: Appearance = { tone: "warn", label: "Unknown" };
+
 /** An object's single status label: its readiness if it is in sync, and otherwise its sync state. */
 export function appearanceOfRow({ state, readiness }: Pick<ObjectRowView, "state" | "readiness">): Appearance {
   return state === "converged" && readiness !== "Unknown" ? READINESS[readiness] : STATES[state];

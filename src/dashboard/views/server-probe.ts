@@ -1,0 +1,44 @@
+import { type Clock, withTimeout } from "../../async/index.ts";
+import { isServing, type KubeClient } from "../../kube/index.ts";
+
+const EVERY_MS = 3_000;
+const ANSWER_WITHIN_MS = 5_000;
+
+interface ProbePorts {
+  readonly client: KubeClient;
+  readonly clock: Clock;
+  /** What the daemon's own requests have shown. */
+  readonly seemsUp: () => boolean;
+}
+
+/** Asks the API server whether it is up while a page is open. An idle daemon sends no request that would notice an outage. */
+export class ServerProbe {
+  readonly #ports: ProbePorts;
+  #isServing = true;
+
+  constructor(ports: ProbePorts) {
+    this.#ports = ports;
+  }
+
+  get isReachable(): boolean {
+    return this.#isServing && this.#ports.seemsUp();
+  }
+
+  /** Calls `onChange` whenever {@link isReachable} has changed. Returns the function that stops it. */
+  watch(onChange: () => void): () => void {
+    const end = new AbortController();
+    this.#run(onChange, end.signal).catch(() => {
+      this.#isServing = true;
+    });
+    return () => end.abort();
+  }
+
+  async #run(onChange: () => void, signal: AbortSignal): Promise<void> {
+    const { client, clock } = this.#ports;
+    for (let was = this.isReachable; ; was = this.isReachable) {
+      await clock.sleep(EVERY_MS, signal);
+      this.#isServing = await isServing(client, withTimeout(signal, ANSWER_WITHIN_MS)).catch(() => signal.aborted);
+      if (this.isReachable !== was) onChange();
+    }
+  }
+}
