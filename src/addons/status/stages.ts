@@ -106,7 +106,7 @@ function stageOf(subject: Subject): AddonStage {
   return isDue || !isApplied(view.situation, addon) ? { ...CURRENT, reason: own.detail, isBehind: true } : CURRENT;
 }
 
-function stageFrom(explanation: Explanation): AddonStage {
+export function stageFrom(explanation: Explanation): AddonStage {
   const { stage, detail, revision } = explanation;
   const isUnderWay = UNDER_WAY.includes(stage) && revision === undefined;
   return { stage, reason: detail, explanation, revision, ...(isUnderWay && { isUnderWay }) };
