@@ -8,7 +8,7 @@ import { chart, linesOf, PullRequest, plain } from "./review.case.ts";
 const valued = (name: string, v: string, spec: object = {}) =>
   chart(name, configMap(name, "{{ .Values.v }}"), { values: { v }, ...spec });
 const HOOK = `---
-{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, annotations: {helm.sh/hook: "pre-install,pre-upgrade"}},
+{apiVersion: batch/v1, kind: Job, metadata: {name: migrate, namespace: jobs, annotations: {helm.sh/hook: "pre-install,pre-upgrade"}},
  spec: {template: {spec: {restartPolicy: Never, containers: [{name: c, image: i}]}}}}
 `;
 
@@ -57,6 +57,16 @@ describe.skipIf(LACKS_GIT || LACKS_PROGRAMS)("plan --base, with charts", { timeo
     expect(request.renders).not.toContain("db");
   });
 
+  it("renders no other chart if one is removed together with its override", async () => {
+    const web = chart("web", configMap('{{ "x" }}'));
+    const request = new PullRequest({ ...valued("db", "1"), ...web, "_environments/a/x.yaml": configMap("x", "2") });
+
+    const { changes } = await request.edit({ web: undefined, "_environments/a/x.yaml": undefined }).json();
+
+    expect(changes.map(linesOf)).toEqual([["delete ConfigMap default/x"]]);
+    expect(request.renders).toEqual(["web"]);
+  });
+
   it.each([
     ["lookup", '{{ if lookup "v1" "Secret" "default" "s" }}'],
     ["lookup", '{{ if required "no Secret" (lookup "v1" "Secret" "default" "s").data }}'],
@@ -81,6 +91,17 @@ describe.skipIf(LACKS_GIT || LACKS_PROGRAMS)("plan --base, with charts", { timeo
     const { changes } = await request.edit(chart("web", template, { values: { v: "2" } })).json();
 
     expect(changes).toMatchObject([{ problems: [], notCompared: [], summary: { apply: 1 } }]);
+  });
+
+  it("checks a chart's version constraint against --kube-version", async () => {
+    const request = new PullRequest(valued("web", "1"));
+    request.edit({ "web/chart/Chart.yaml": "{apiVersion: v2, name: tiny, version: 2.0.0, kubeVersion: '>=1.34.0-0'}" });
+
+    expect((await request.run("--kube-version=1.34")).code).toBe(0);
+    expect(await request.run("--kube-version=1.33")).toMatchObject({
+      code: 3,
+      out: expect.stringContaining("incompatible"),
+    });
   });
 
   it("reports a template error as a problem", async () => {

@@ -201,6 +201,27 @@ describe.skipIf(LACKS_GIT)("plan --base", () => {
     expect(linesOf(changes[0])).toEqual(["apply ConfigMap default/b"]);
   });
 
+  it("compares nothing in an environment whose base has an invalid override", async () => {
+    const request = new PullRequest({ ...BASE, ...ENVIRONMENTS, "_environments/prod/a.yaml": "kind: [" });
+
+    const { code, changes } = await request.edit({ "_environments/prod/a.yaml": override("a", "2") }).json();
+
+    expect(code).toBe(1);
+    expect(changes[1]).toMatchObject({
+      environments: ["prod"],
+      notCompared: [{ cause: "base", message: expect.stringContaining("_environments/prod/a.yaml") }],
+    });
+  });
+
+  it("holds the objects that a new .keelsonignore hides, and a removed dependency", async () => {
+    const user = plain({ kind: "ConfigMap", metadata: { name: "user", annotations: { "keelson.dev/after": "b" } } });
+    const hidden = await new PullRequest(BASE).edit({ ".keelsonignore": "b.yaml\n" }).json();
+    const needed = await new PullRequest({ ...BASE, "user.yaml": user }).edit({ "b.yaml": undefined }).json();
+
+    expect(hidden.changes.map(linesOf)).toEqual([["hold ConfigMap default/b"]]);
+    expect(needed.changes.map(linesOf)).toEqual([["hold ConfigMap default/b"]]);
+  });
+
   it("reads the base through links, and takes a base without the directory for empty", async () => {
     const request = new PullRequest(BASE);
     request.repository.put("work/shared/c.yaml", labelled("c"));

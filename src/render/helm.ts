@@ -35,6 +35,8 @@ export interface ChartContext {
   readonly kubeVersion?: string | undefined;
   /** The APIs that are served besides Helm's defaults. Ignored if there is a client. */
   readonly apiVersions?: readonly string[];
+  /** Helm gets the client only if the chart's text may read the cluster, which is faster. Set `kubeVersion` to the cluster's. */
+  readonly isClientOptional?: boolean;
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
@@ -114,13 +116,14 @@ export async function renderChart(
   const text = new ChartText(files, values);
   const origin = posix.join(found.folder, loaded.base);
   const output = new ChartOutput(origin, { descriptor: found.descriptor, previous }, workspace);
+  const cluster = context.isClientOptional === true && !text.readsCluster ? undefined : client;
   let looksUp = false;
   const run = async (crds: PromisedCrds): Promise<readonly ManifestObject[]> => {
     await output.clear();
     const onLookup = (): void => {
       looksUp = true;
     };
-    await runTemplate(args, { ...context, isUpgrade, crds, onLookup }, workspace);
+    await runTemplate(args, { ...context, client: cluster, isUpgrade, crds, onLookup }, workspace);
     return output.read();
   };
   const { readsCluster, usesRevision, mayGenerate } = text;

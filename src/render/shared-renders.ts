@@ -14,7 +14,7 @@ export type ClusterNeed = { readonly kind: "lookup" } | { readonly kind: "apis";
 /** The empty cluster. */
 interface EmptyCluster {
   readonly client: Required<RenderClient>;
-  readonly kubeVersion: string | undefined;
+  readonly kubeVersion: string;
   /** Ends all renders. The signal of one caller cannot, because others wait for the same render. */
   readonly signal: AbortSignal;
 }
@@ -51,17 +51,21 @@ export class SharedRenders {
       const first = await attempt.result;
       if (count === 0 || first.traits?.mayGenerate !== true) return first;
       // The life cycle finds generated values by rendering again, so it must get new ones.
-      const { client, signal } = this.#cluster;
-      const again = this.#repeats.get(`${key} ${count}`) ?? this.#renderer.render(found, { client, isUpgrade }, signal);
+      const again = this.#repeats.get(`${key} ${count}`) ?? this.#render(found, isUpgrade, this.#cluster.client);
       this.#repeats.set(`${key} ${count}`, again);
       return again;
     };
     return { render };
   }
 
+  #render(found: ValidPackage, isUpgrade: boolean, client: RenderClient): Promise<Rendered> {
+    const { kubeVersion, signal } = this.#cluster;
+    return this.#renderer.render(found, { client, isUpgrade, kubeVersion, isClientOptional: true }, signal);
+  }
+
   /** A render also tells of a `lookup`, but not if it fails, as it does if it requires the object or its API. */
   #attempt(found: ValidPackage, isUpgrade: boolean): Attempt {
-    const { client: inner, signal } = this.#cluster;
+    const { client: inner } = this.#cluster;
     let looksUp = false;
     const raw: RenderClient["raw"] = (method, url, options) => {
       looksUp ||= purposeOf(url.split("?")[0] ?? "") === "lookup";
@@ -70,7 +74,7 @@ export class SharedRenders {
         throw error;
       });
     };
-    const result = this.#renderer.render(found, { client: { raw, discovery: inner.discovery }, isUpgrade }, signal);
+    const result = this.#render(found, isUpgrade, { raw, discovery: inner.discovery });
     const need = result
       .catch(() => undefined)
       .then((rendered) => (looksUp ? ({ kind: "lookup" } as const) : this.#neededApis(found, rendered, isUpgrade)))

@@ -69,7 +69,7 @@ export function outcomeOf(simulation: Simulation | undefined, compared: Compared
     if (isFile && !doubts.has(name) && !plan.steps.some(({ addon }) => addon === name))
       doubts.set(name, { cause: "placeholder", message: "its change has no effect without the values in the cluster" });
   const notCompared = [...doubts]
-    .filter(([name]) => name === "" || changed.has(name))
+    .filter(([name]) => name === "" || changed.has(name) || needs.has(name))
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, { cause, message }]) => ({
       ...(name !== "" && { addon: name }),
@@ -112,7 +112,7 @@ function mayBeOfPlaceholder(
 function describeNeed(need: ClusterNeed): string {
   return need.kind === "lookup"
     ? "its chart reads objects of the cluster with lookup"
-    : `its chart depends on whether the cluster serves ${need.groups.join(" or ")}`;
+    : `its chart depends on which of these APIs the cluster serves: ${need.groups.join(", ")}`;
 }
 
 function describeProblem({ file, line, message }: ProblemReport): string {

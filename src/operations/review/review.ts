@@ -28,6 +28,7 @@ import { type PassOptions, passOptions } from "../apply/open-loop.ts";
 import { Comparisons } from "./compare.ts";
 import { outcomeOfAddon } from "./one-addon.ts";
 import { NO_CHANGE, type Outcome } from "./outcome.ts";
+import { withRememberedReads } from "./quick-client.ts";
 import type { ReviewedChange, ReviewReport } from "./report.ts";
 import { type Revision, type Sides, sideOf } from "./side.ts";
 
@@ -147,12 +148,14 @@ async function compareAll(
     nothing,
   }: { readonly settings: Settings; readonly io: OperationIo; readonly nothing: ManifestSnapshot },
 ): Promise<{ readonly outcomes: readonly Outcome[]; readonly kubeVersion: string }> {
-  const { kubeVersion, kubectl } = settings;
-  const empty = await startServer({ controllers: false, version: kubeVersion });
-  const client = clientOfServer(empty);
+  const { kubeVersion: version, kubectl } = settings;
+  const empty = await startServer({ controllers: false, version });
+  const client = withRememberedReads(clientOfServer(empty));
   const { controller, unlink } = linkedController(io.signal);
   const { signal } = controller;
   try {
+    const { body } = await client.raw("GET", "/version", { signal });
+    const kubeVersion = String(fieldOf(parseJson(body), "gitVersion"));
     const renders = new SharedRenders(renderSettings(settings, io), { client, kubeVersion, signal });
     const options = simulatedOptions(settings, io);
     const comparisons = new Comparisons({
@@ -166,8 +169,7 @@ async function compareAll(
     const message = "the environment was removed, so a cluster that uses it applies no further change";
     const removed: Outcome = { ...NO_CHANGE, notCompared: [{ cause: "environment", message }] };
     const outcomes = await Promise.all(cases.map(({ sides }) => (sides ? comparisons.compare(sides) : removed)));
-    const { body } = await client.raw("GET", "/version", { signal });
-    return { outcomes, kubeVersion: String(fieldOf(parseJson(body), "gitVersion")) };
+    return { outcomes, kubeVersion };
   } finally {
     controller.abort();
     unlink();

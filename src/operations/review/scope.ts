@@ -90,14 +90,19 @@ export function isObject(
 }
 
 /** The packages that may render an override's target, the most likely first. */
-export function likelyTargets({ addons }: Side, { kind, name, namespace }: Override): readonly string[] {
-  const ranked = [...addons.values()].flatMap((addon) => {
+export function likelyTargets({ base, head }: Sides, { kind, name, namespace }: Override): readonly string[] {
+  const ranked = [...new Map([...base.addons, ...head.addons]).values()].flatMap((addon) => {
     const found = renderedPackage(addon);
     if (found === undefined) return [];
-    const isNamed = namedObjects(found.tree ?? new Map()).includes(`${kind} ${name}`);
-    const isInNamespace = found.descriptor.metadata.namespace === namespace;
-    const rank = 4 * Number(isNamed) + 2 * Number(hasWord([name.replaceAll("-", " "), name], found.name));
-    return { name: found.name, rank: rank + Number(name.startsWith(`${found.name}-`)) + Number(isInNamespace) };
+    // The strongest hint is first. A package that differs is rendered anyway.
+    const hints = [
+      base.addons.get(addon.name)?.digest !== head.addons.get(addon.name)?.digest,
+      name === addon.name,
+      literalObjects(addon).includes(`${kind} ${name}`),
+      `-${name}-`.includes(`-${addon.name}-`),
+      found.descriptor.metadata.namespace === namespace,
+    ];
+    return { name: addon.name, rank: hints.reduce((rank, hint) => 2 * rank + Number(hint), 0) };
   });
   return ranked.sort((a, b) => b.rank - a.rank).map((each) => each.name);
 }

@@ -2,14 +2,15 @@
 import type { ProblemReport } from "../../addons/index.ts";
 import { linkedController, systemClock } from "../../async/index.ts";
 import { silentLogger } from "../../log/index.ts";
-import type { ManifestSnapshot } from "../../manifest/index.ts";
-import type { ClusterNeed, SharedRenders } from "../../render/index.ts";
+import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
+import type { ClusterNeed, Renderer, SharedRenders } from "../../render/index.ts";
 import { clientOfServer, startServer } from "../../setup/index.ts";
 import { applyPass } from "../apply/apply-pass.ts";
 import { openPrediction, type PassOptions, type PassPorts } from "../apply/open-loop.ts";
 import { planOpened } from "../apply/plan-pass.ts";
 import type { PlanReport } from "../reports.ts";
 import { type Awaited as AwaitedAddons, narrowed } from "./narrow.ts";
+import { withoutEmptyLists } from "./quick-client.ts";
 import type { SidesObjects } from "./scope.ts";
 import type { Side, Sides, SourceAddon } from "./side.ts";
 import { StandIns, type Surroundings } from "./stand-ins.ts";
@@ -18,7 +19,7 @@ import { StandIns, type Surroundings } from "./stand-ins.ts";
 export interface Simulator {
   readonly options: PassOptions;
   readonly renders: SharedRenders;
-  readonly kubeVersion: string | undefined;
+  readonly kubeVersion: string;
   readonly namespace: string | undefined;
   /** A directory without files. */
   readonly nothing: ManifestSnapshot;
@@ -52,7 +53,7 @@ export async function simulate(subject: Subject, simulator: Simulator): Promise<
   const { kubeVersion: version, namespace, renders, nothing } = simulator;
   // The simulated workloads complete the Jobs and Pods of hooks.
   const server = await startServer({ controllers: false, simulateWorkloadsMs: 0, version });
-  const client = clientOfServer(server, namespace);
+  const client = withoutEmptyLists(clientOfServer(server, namespace), server);
   const { controller, unlink } = linkedController(simulator.signal);
   const { signal } = controller;
   const needs = new Map<string, ClusterNeed>();
@@ -64,20 +65,26 @@ export async function simulate(subject: Subject, simulator: Simulator): Promise<
     const admission = { load: async () => nothing };
     return { client, clock: systemClock, log: silentLogger, source, admission, elector: undefined };
   };
-  const optionsOf = ({ files }: Side): PassOptions => ({
-    ...simulator.options,
-    environment: files.environments?.selected.map(({ name }) => name) ?? [],
-    render: {
-      environment: {},
-      ...simulator.options.render,
-      shared: renders.forOneRun((name, need) => needs.set(name, need)),
-    },
-  });
+  const hooks: ManifestObject[] = [];
+  const optionsOf = ({ files }: Side): PassOptions => {
+    const shared = renders.forOneRun((name, need) => needs.set(name, need));
+    const render: Renderer["render"] = async (found, ...rest) => {
+      const rendered = await shared.render(found, ...rest);
+      if (found.descriptor.spec.hooks !== "Skip") hooks.push(...rendered.hooks);
+      return rendered;
+    };
+    return {
+      ...simulator.options,
+      environment: files.environments?.selected.map(({ name }) => name) ?? [],
+      render: { environment: {}, ...simulator.options.render, shared: { render } },
+    };
+  };
   // Only the renders show what a side needs, and a package with missing values has no render.
   const open = async (side: Side, ports: PassPorts): Promise<Prediction> => {
     for (;;) {
       const prediction = await openPrediction(ports, optionsOf(side), signal);
-      if (!(await standIns.provide(addonsOf(side), prediction.opened.directory.snapshot.objects))) return prediction;
+      const objects = [...prediction.opened.directory.snapshot.objects, ...hooks.splice(0)];
+      if (!(await standIns.provide(addonsOf(side), objects))) return prediction;
     }
   };
   try {

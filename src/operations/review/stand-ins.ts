@@ -173,11 +173,17 @@ export class StandIns {
     this.#created.set(`${kind} ${name}`, body);
     // An update, because another tool's server-side apply would hold the prune of an object that a side adopts.
     const options = { fieldManager: "kubectl-create", signal: this.#signal };
-    await this.#client.create(resource, { namespace, name }, body, options).catch((error: unknown) => {
-      if (!isKeelsonError(error, "AlreadyExists")) throw error;
-      return this.#client.patch(resource, { namespace, name }, { type: "merge", body }, options);
-    });
-    this.#writes += 1;
+    const target = { namespace, name };
+    try {
+      await this.#client.create(resource, target, body, options).catch((error: unknown) => {
+        if (!isKeelsonError(error, "AlreadyExists")) throw error;
+        return this.#client.patch(resource, target, { type: "merge", body }, options);
+      });
+      this.#writes += 1;
+    } catch (error) {
+      // The source's own CRD may be invalid. The life cycle then reports the objects that lack it.
+      if (!isKeelsonError(error) || error.disposition !== "user") throw error;
+    }
   }
 }
 
