@@ -63,6 +63,7 @@ export {
   type ApiResource,
   defineResource,
   keyOfTarget,
+  objectPath,
   parseTargetKey,
   type ResourceOptions,
   type Target,

@@ -40,6 +40,10 @@ export interface ChartContext {
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
+  /** Manifests of the source. Their CRDs tell which fields of a variable take only text. */
+  readonly definitions?: readonly ManifestObject[] | undefined;
+  /** The render is no upgrade, so a live object keeps the results that Flux gives to its variables. */
+  readonly keepsLiveResults?: boolean | undefined;
   /** Gets each response to a `lookup`, and returns the response for Helm. */
   readonly mapLookup?: (body: string) => string;
 }

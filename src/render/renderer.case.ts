@@ -9,11 +9,20 @@ const never = new AbortController().signal;
 export async function render(
   spec: object,
   files: Files,
-  { signal = never, client, ...settings }: Partial<RenderSettings> & ChartContext & { signal?: AbortSignal } = {},
+  {
+    signal = never,
+    client,
+    keepsLiveResults,
+    ...settings
+  }: Partial<RenderSettings> & ChartContext & { signal?: AbortSignal } = {},
 ): Promise<Rendered> {
   const [found, TMPDIR] = [await packageOf(spec, files), folderOf()];
   try {
-    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(found, { client }, signal);
+    return await new Renderer({ ...PROGRAMS, environment: { TMPDIR }, ...settings }).render(
+      found,
+      { client, keepsLiveResults },
+      signal,
+    );
   } finally {
     expect(readdirSync(TMPDIR)).toEqual([]);
   }

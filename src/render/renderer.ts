@@ -48,7 +48,7 @@ import { allMaskedWarning, isAllMaskedWarning } from "./masking-failure.ts";
 import { findNothing, hasLookupSecrets, withLookupStandIns, withoutLookupSecrets } from "./masking-lookups.ts";
 import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
-import { withVariables } from "./variables.ts";
+import { type VariablesContext, withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
 
 const MAX_MESSAGE = 1500;
@@ -136,7 +136,10 @@ export class Renderer {
    */
   async fromManifest(found: ValidPackage, manifest: string, context: MaskingContext): Promise<Rendered> {
     const rendered = await this.#run(found, context.signal, async (own, workspace) =>
-      finish({ objects: await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own) }, own, workspace),
+      finish({ objects: await parseHelmOutput(manifest, `${own.folder}/${DESCRIPTOR_FILE}`, own) }, own, {
+        ...context,
+        workspace,
+      }),
     );
     return this.masked(rendered, found, context);
   }
@@ -193,7 +196,7 @@ export class Renderer {
       const built = await this.#build(own, context, workspace);
       const rendered = {
         ...built,
-        ...(await finish(built, { ...own, isTwin: context.isTwin === true }, workspace)),
+        ...(await finish(built, own, { ...context, signal, workspace })),
       };
       if (rendered.objects.length > 0 || built.objects.some(({ hooks }) => built.chart && hooks?.some(isRunEvent)))
         return rendered;
@@ -264,8 +267,8 @@ function withMaskedObjects<T extends Pick<Rendered, "objects" | "hooks">>(render
 /** Applies patches and then variables, as Flux does, and separates a chart's hooks from its objects. */
 async function finish(
   built: Built,
-  found: TreePackage & { readonly isTwin?: boolean },
-  workspace: Workspace,
+  found: TreePackage,
+  { workspace, ...context }: VariablesContext & { readonly workspace: Workspace },
 ): Promise<Rendered> {
   const { metadata, spec } = found.descriptor;
   const isOfHelm = spec.chart !== undefined || built.chart !== undefined;
@@ -275,7 +278,7 @@ async function finish(
     workspace,
   );
   const { objects: all, ...rest } = substitutes(found.descriptor)
-    ? withVariables(patched, found, found.isTwin === true)
+    ? await withVariables(patched, found, context)
     : { objects: patched };
   for (const object of all) requirePlaintext(object);
   const mode = spec.mode === "EnsureExists" ? spec.mode : "Reconcile";

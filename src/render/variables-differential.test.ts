@@ -5,9 +5,11 @@ import { expect, it } from "vitest";
 import { hasPrograms } from "../../test/delivery/programs.ts";
 import { Random } from "../../test/random.ts";
 import { TEST_SEED } from "../../test/seed.ts";
+import { defineResource } from "../kube/index.ts";
 import { documentsOf } from "../manifest/index.ts";
-import { fieldOf, parseJson } from "../object/index.ts";
+import { fieldOf, parseJson, stringifyJson } from "../object/index.ts";
 import { substituteText } from "../source/index.ts";
+import type { ChartContext } from "./index.ts";
 import { type Files, folderOf, LACKS_PROGRAMS } from "./packages.case.ts";
 import { render } from "./renderer.case.ts";
 
@@ -120,8 +122,15 @@ function fluxBuild(files: Files, spec: object): readonly unknown[] {
 
 async function compare(files: Files, substitute: object, spec: object = {}): Promise<void> {
   const contentOf = (object: unknown) => [fieldOf(fieldOf(object, "metadata"), "name"), fieldOf(object, "spec")];
-  const expected = fluxBuild(files, { ...spec, postBuild: { substitute } }).map(contentOf);
-  const { objects } = await render({ kustomize: ".", substitute, ...spec }, files);
+  const live = fluxBuild(files, { ...spec, postBuild: { substitute } });
+  const expected = live.map(contentOf);
+  // Only a take-over has all of Flux's results, so this cluster has Flux's objects.
+  const objectAt = (path: string) => live.find((each) => path.endsWith(`/${contentOf(each)[0]}`)) ?? {};
+  const client = {
+    discovery: { find: async () => defineResource("example.test/v1", "Thing", "things", { namespaced: false }) },
+    raw: async (_: string, path: string) => ({ body: stringifyJson(objectAt(path)) }),
+  } as unknown as ChartContext["client"];
+  const { objects } = await render({ kustomize: ".", substitute, ...spec }, files, { client, keepsLiveResults: true });
 
   expect(objects.map(({ body }) => contentOf(parseJson(body))).sort()).toEqual(expected.sort());
 }

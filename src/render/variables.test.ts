@@ -62,6 +62,51 @@ describe("a variable", () => {
     ]);
   });
 
+  it.each<[string, string, unknown]>([
+    ['"${V}"', "1.10", "1.10"],
+    ["'${V}'", "004", "004"],
+    ['"1.${V}"', "10", "1.10"],
+    ['"${V}"', "3", 3],
+    ['"${V}"', "yes", true],
+    ['"${V}"', "", null],
+    ['"${V}"', "'004'", "004"],
+    ["${V}", "1.10", 1.1],
+    ['"${V}"', "a\nb\n", "a\nb"],
+    ['"${V}"', "3\n", 3],
+    ["${V}", "a\nb", "ab"],
+    ['|\n    a: "${V}"', "a\nb", 'a: "ab"\n'],
+  ])("in a free-form field as %s with %j is %j", async (written, V, v) => {
+    expect(await rendered(thing(`list:\n  - ${written}`), { V })).toMatchObject([{ spec: { list: [v] } }]);
+  });
+
+  it("follows the schema of a CRD in the package", async () => {
+    const properties = { text: { type: "string" }, flag: { type: "string" }, count: { type: "integer" } };
+    const schema = { openAPIV3Schema: { properties: { spec: { properties } } } };
+    const definition = JSON.stringify({
+      apiVersion: "apiextensions.k8s.io/v1",
+      kind: "CustomResourceDefinition",
+      metadata: { name: "things.example.test" },
+      spec: { group: "example.test", names: { kind: "Thing" }, versions: [{ name: "v1", schema }] },
+    });
+    const text = `${thing('text: ${N}\n  flag: ${B}\n  count: "${N}"')}---\n${definition}`;
+
+    expect((await rendered(text, { N: "004", B: "true" }))[0]?.spec).toEqual({ text: "004", flag: "true", count: 4 });
+  });
+
+  it.skipIf(LACKS_PROGRAMS)("keeps the quotes of each object, field and patch of a kustomization", async () => {
+    const files = {
+      "kustomization.yaml":
+        'namePrefix: x-\nresources: [a.yaml]\npatches:\n- target: {kind: Thing}\n  patch: |\n    - {op: add, path: /spec/patched, value: "${W}"}\n',
+      "a.yaml": `${thing('p: "${V}"\n  q: ${V}')}---\n${thing('p: ${V}\n  q: "${V}"').replace("name: a", "name: b")}`,
+    };
+    const { objects } = await render({ kustomize: ".", substitute: { V: "1.10", W: "004" } }, files);
+
+    expect(objects.map((each) => treeOf(each).spec)).toEqual([
+      { p: "1.10", q: 1.1, patched: "004" },
+      { p: 1.1, q: "1.10", patched: "004" },
+    ]);
+  });
+
   it.skipIf(LACKS_PROGRAMS).each([
     { manifests: ["a.yaml"] },
     { kustomize: "." },

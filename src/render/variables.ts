@@ -7,6 +7,7 @@ import {
   confidentialValues,
   DESCRIPTOR_FILE,
   type PackageFiles,
+  quotesIn,
   renderedPaths,
   type ScalarPath,
   substituteObject,
@@ -14,6 +15,16 @@ import {
   type ValidPackage,
   variablesOf,
 } from "../source/index.ts";
+import { FieldTypes, type TypeAt } from "./field-types.ts";
+import type { ChartContext } from "./helm.ts";
+import { runsAsFlux } from "./live-results.ts";
+
+/** What the results of variables depend on, apart from the package. */
+export interface VariablesContext extends Pick<ChartContext, "client" | "definitions" | "keepsLiveResults"> {
+  /** The render has placeholders for the package's secret values, which garble the variables in encrypted text. */
+  readonly isTwin?: boolean;
+  readonly signal: AbortSignal;
+}
 
 type TreePackage = ValidPackage & { readonly tree: PackageFiles };
 
@@ -33,22 +44,56 @@ interface Culprit {
 
 /**
  * @param written objects whose bodies are as they are written: see `asWritten`
- * @param isTwin the render has placeholders for the package's secret values, which garble the variables in encrypted text
  * @throws KeelsonError for the first variable that is not defined
  */
-export function withVariables(written: readonly ManifestObject[], found: TreePackage, isTwin: boolean): Substituted {
+export async function withVariables(
+  written: readonly ManifestObject[],
+  found: TreePackage,
+  { client, signal, definitions = [], keepsLiveResults = false, isTwin = false }: VariablesContext,
+): Promise<Substituted> {
+  const unresolved = new Set<string>();
+  const substituted = substituterOf(found, isTwin, unresolved);
+  const types = new FieldTypes([...written, ...definitions], client, signal);
+  const { namespace } = found.descriptor.metadata;
+  const objects: ManifestObject[] = [];
+  for (const object of written) {
+    // Most objects get no number or boolean from a variable, and need no schema.
+    let needsSchema = false;
+    const guessed = substituted(object, () => {
+      needsSchema = true;
+      return "other";
+    });
+    const results = needsSchema ? substituted(object, await types.of(parseJson(object.body) as JsonObject)) : guessed;
+    const mayRun = keepsLiveResults && client !== undefined && object.body.includes("$");
+    const earlier = mayRun ? substituted(object) : [];
+    for (const [at, exact] of results.entries()) {
+      const asFlux = earlier[at] ?? exact;
+      const isKept =
+        mayRun && asFlux.body !== exact.body && (await runsAsFlux({ asFlux, exact }, { client, signal, namespace }));
+      objects.push(isKept ? asFlux : exact);
+    }
+  }
+  return { objects, ...(unresolved.size > 0 && { unresolved: [...unresolved].sort() }) };
+}
+
+/** Returns a function that substitutes in one object: without `typeAt`, as Flux does. It adds to `unresolved`. */
+function substituterOf(
+  found: TreePackage,
+  isTwin: boolean,
+  unresolved: Set<string>,
+): (object: ManifestObject, typeAt?: TypeAt) => readonly ManifestObject[] {
   const { descriptor, tree } = found;
   const variables = variablesOf(descriptor, tree);
+  const isQuoted = quotesIn(descriptor, tree);
   const mayLackSome = descriptor.clusterVariables === undefined && (descriptor.spec.substituteFrom?.length ?? 0) > 0;
   const secrets = confidentialValues(found);
   // A password may contain what looks like a variable.
   const shown = (name: string): string =>
     secrets.some((each) => mentions(each, name)) ? "in an encrypted value" : name;
-  const unresolved = new Set<string>();
 
-  const objects = written.flatMap((object) => {
+  return (object, typeAt) => {
     let culprit: Culprit | undefined;
-    const substitute = (text: string, path: ScalarPath): string => {
+    const substitute = (text: string, path: ScalarPath, keepsLines = false): string => {
       culprit = { text, path };
       const onUndefined = (name: string): void => {
         if (mayLackSome || isTwin) return void unresolved.add(shown(name));
@@ -57,10 +102,12 @@ export function withVariables(written: readonly ManifestObject[], found: TreePac
           "set it in spec.substitute or spec.substituteFrom, give it a default, or write $${ for the text ${";
         throw new KeelsonError("InvalidManifest", `the variable ${shown(name)} is not defined: ${remedy}`);
       };
-      return substituteText(text, variables, { onUndefined, isLenient: isTwin });
+      return substituteText(text, variables, { onUndefined, isLenient: isTwin, keepsLines });
     };
     try {
-      const result = substituteObject(parseJson(object.body) as JsonObject, substitute);
+      const content = parseJson(object.body) as JsonObject;
+      const fields = typeAt && { typeAt, isQuoted: (text: string, path: ScalarPath) => isQuoted(content, text, path) };
+      const result = substituteObject(content, substitute, fields);
       culprit = undefined;
       return loaded(result, object);
     } catch (error) {
@@ -69,8 +116,7 @@ export function withVariables(written: readonly ManifestObject[], found: TreePac
       const subject = `${placeOf(culprit, object, found)}: ${object.kind} ${object.name}${field}`;
       throw new KeelsonError("InvalidManifest", `${subject}: ${error.message}`);
     }
-  });
-  return { objects, ...(unresolved.size > 0 && { unresolved: [...unresolved].sort() }) };
+  };
 }
 
 function loaded(object: JsonObject, { origin, warnings }: ManifestObject): readonly ManifestObject[] {

@@ -95,6 +95,7 @@ export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";
 export { renderedPaths, variablesOf } from "./variables/package-variables.ts";
-export { type ScalarPath, substituteObject } from "./variables/substitute-object.ts";
+export { quotesIn } from "./variables/quotes.ts";
+export { type FieldType, type ScalarPath, substituteObject } from "./variables/substitute-object.ts";
 export { substituteText, type Variables } from "./variables/substitute-text.ts";
 export { overrideDirectories, TOGETHER_WITHIN_MS, withOverrides } from "./with-overrides.ts";

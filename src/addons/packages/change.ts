@@ -67,7 +67,9 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
 async function outcomesOf(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
   const { found, addon, ports, client, signal, isPlan } = change;
   const { stored, ran, isUpgrade } = await pastOf(change);
-  const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects });
+  const definitions = Array.from(ports.view.offered.objects.values(), ({ manifest }) => manifest);
+  const variables = { definitions, keepsLiveResults: ran === undefined };
+  const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects, ...variables });
   const context = { client, signal, renders, overridden: ports.overridden, ...requestsOf(change) };
   const isChart = usesHelm(found);
   const returned =

@@ -4,6 +4,7 @@ import type { Render } from "../../history/index.ts";
 import { type Identity, identityOf, type ManifestObject } from "../../manifest/index.ts";
 import { digestOf, haveSameItems, isSecret, MASKED_ANNOTATION } from "../../object/index.ts";
 import {
+  type ChartContext,
   differences,
   firstExpiry,
   type PackageRenderSettings,
@@ -26,7 +27,7 @@ import { usesHelm } from "./uses-helm.ts";
 const NO_SECRETS = digestOf([]);
 
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
-type RenderContext = Term & { readonly previous?: Render["objects"] | undefined };
+type RenderContext = Term & Pick<ChartContext, "previous" | "definitions" | "keepsLiveResults">;
 
 /** A render, and whether the chart called `lookup` while rendering. */
 interface Attempt {
@@ -100,7 +101,7 @@ export class ProgramRenders {
         return { ...active, capabilities: { ...capabilities, unavailable } };
     }
     const isUpgrade = active.isUpgrade === true;
-    const context = { ...term, previous: active.objects };
+    const context = { ...term, previous: active.objects, keepsLiveResults: true };
     const { render, looksUp } = await this.#render(found, isUpgrade, context);
     const changed = differences(active.objects, render.objects);
     const rendered = new Set(render.objects.map(identityOf));
@@ -202,10 +203,11 @@ export class ProgramRenders {
   }
 
   async #render(found: IdentifiedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
-    const { client, signal, previous } = term;
+    const { client, signal, previous, definitions, keepsLiveResults } = term;
+    const context = { client, isUpgrade, previous, definitions, keepsLiveResults };
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = usesHelm(found) ? await this.#capabilities.read(term) : undefined;
-    const { traits, second, ...rendered } = await this.#inputs.render(found, { client, isUpgrade, previous }, signal);
+    const { traits, second, ...rendered } = await this.#inputs.render(found, context, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&
       after && {

@@ -115,6 +115,6 @@ function unreadyAmong(runs: readonly Located[]): readonly string[] {
 async function contextOf(found: ValidPackage, { settings, client, signal }: Previewing): Promise<TakeOverContext> {
   const { ProgramRenders } = await import("../packages/program-renders.ts");
   const programs = new ProgramRenders(settings, new CapabilityReader(systemClock));
-  const renders = programs.rendersOf(found, { client, signal, isPlan: false });
+  const renders = programs.rendersOf(found, { client, signal, isPlan: false, keepsLiveResults: true });
   return { client, signal, renders, accepted: undefined, overridden: (objects) => objects };
 }

@@ -172,7 +172,9 @@ async function renderOffline(
   const { renders = new Map<string, Promise<OfflinePackage>>() } = options;
   const renderOnce = async (found: FoundPackage): Promise<OfflinePackage> => {
     const key = digestOf([found.folder, found.input, found.kind === "valid" && [found.descriptor, found.annotations]]);
-    const rendered = renders.get(key) ?? renderOne(found, renderer, { kubeVersion: options.kubeVersion, signal });
+    const rendered =
+      renders.get(key) ??
+      renderOne(found, renderer, { kubeVersion: options.kubeVersion, definitions: files.objects, signal });
     renders.set(key, rendered);
     // Another environment may set the same values in other files.
     return { ...(await rendered), found };
@@ -251,7 +253,11 @@ export async function renderPackage(
 async function renderOne(
   found: FoundPackage,
   renderer: Renderer,
-  { kubeVersion, signal }: Pick<ChartContext, "kubeVersion"> & { readonly signal: AbortSignal },
+  {
+    kubeVersion,
+    definitions,
+    signal,
+  }: Pick<ChartContext, "kubeVersion" | "definitions"> & { readonly signal: AbortSignal },
 ): Promise<OfflinePackage> {
   const { name, folder } = found;
   const annotations = found.kind === "valid" ? found.annotations : undefined;
@@ -261,7 +267,7 @@ async function renderOne(
   try {
     const listed = (): Rendered => ({ objects: renderManifests(found), hooks: [], warnings: [] });
     const { objects, hooks, warnings, chart, traits, unresolved } =
-      found.tree === undefined ? listed() : await renderer.render(found, { kubeVersion }, signal);
+      found.tree === undefined ? listed() : await renderer.render(found, { kubeVersion, definitions }, signal);
     const refused = found.descriptor.spec.chart === undefined ? objects.filter(isHookOutsideSync) : [];
     if (refused.length > 0) throw new KeelsonError("Refused", describeHooksOutsideSync(refused));
     const ref = { ...found.descriptor.metadata, mode: "Reconcile" } as const;

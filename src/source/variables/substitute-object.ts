@@ -2,7 +2,8 @@
 //
 // Flux writes an object as YAML, substitutes in that text, and parses it again. The author's quotes are gone by then: Go's
 // YAML library quotes only what needs it. So `"${PORT}"` becomes a number, and `*.${DOMAIN}` stays text. This file gives each
-// scalar the same type, but takes a value as text where Flux would read structure, a comment or a tag in it.
+// scalar the same type, but takes a value as text where Flux would read structure, a comment or a tag in it. With `Fields`, a
+// value is also kept where that type would change it.
 import { KeelsonError } from "../../errors/index.ts";
 import { documentsOf, isBuiltIn, keyText, resolvePlain } from "../../manifest/index.ts";
 import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
@@ -11,7 +12,16 @@ import { fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
 export type ScalarPath = readonly (string | number)[];
 
 /** Substitutes in the text of one key or scalar. See `substituteText`. */
-export type Substitute = (text: string, path: ScalarPath) => string;
+export type Substitute = (text: string, path: ScalarPath, keepsLines?: boolean) => string;
+
+/** What a field's schema takes: only `text`, anything, or a type such as an integer or a quantity. */
+export type FieldType = "text" | "free-form" | "other";
+
+/** What Flux does not know about an object's scalars. Each is asked only if the answer can change the result. */
+export interface Fields {
+  readonly typeAt: (path: ScalarPath) => FieldType;
+  readonly isQuoted: (text: string, path: ScalarPath) => boolean;
+}
 
 const SWITCH = "kustomize.toolkit.fluxcd.io/substitute";
 /** A character that Go's YAML library writes only in double quotes. */
@@ -22,10 +32,11 @@ const QUOTED = /^(?:"(?:[^"\\]|\\.)*"|'(?:[^']|'')*')$/;
 /** The fields that take only text: those of every object, and those of built-in kinds. */
 const METADATA_TEXT = /^metadata (?:name|namespace|(?:labels|annotations) \S+)$/;
 const BUILT_IN_TEXT =
-  /^(?:data|stringData) \S+$| (?:labels|annotations|matchLabels|nodeSelector|args|command) \S+$| env \d+ value$/;
+  /^(?:data|stringData) \S+$| (?:labels|annotations|matchLabels|nodeSelector|args|command) \S+$| env \d+ value$|^(?:spec selector|parameters) \S+$/;
+const BASE64 = /^(?:Secret data|ConfigMap binaryData) | caBundle$/;
 
 /** Returns the same object if nothing changes, or if Flux's label or annotation turns substitution off for it. */
-export function substituteObject(object: JsonObject, substitute: Substitute): JsonObject {
+export function substituteObject(object: JsonObject, substitute: Substitute, fields?: Fields): JsonObject {
   if (["labels", "annotations"].some((field) => fieldOf(fieldOf(object.metadata, field), SWITCH) === "disabled"))
     return object;
   const isOfKubernetes = isBuiltIn(String(object.apiVersion), String(object.kind));
@@ -33,15 +44,24 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
   const takesOnlyText = (path: string): boolean =>
     METADATA_TEXT.test(path) || (isOfKubernetes && BUILT_IN_TEXT.test(path));
 
-  const scalar = (text: string, path: ScalarPath, isKey: boolean): unknown => {
+  const scalar = (text: string, path: ScalarPath): unknown => {
     const result = text.includes("$") ? substitute(text, path) : text;
     if (result === text) return result;
-    if (NOT_PLAIN.test(text) || SPECIAL.test(text)) return isKey ? result : chomped(result, text);
-    return typed(result, isKey ? "key" : takesOnlyText(path.join(" ")) ? "text" : "any");
+    const isPlain = isPlainScalar(text);
+    const value = isPlain ? typed(result, takesOnlyText(path.join(" ")) ? "text" : "any") : chomped(result, text);
+    if (fields === undefined || (isPlain && QUOTED.test(trimmed(result)))) return value;
+    const lines = BASE64.test([object.kind, ...path].join(" ")) ? "" : substitute(text, path, true);
+    if (lines.split("\n").length > result.split("\n").length && fields.isQuoted(text, path)) return lines;
+    return staysText(value, { text, result, path }, fields) ? trimmed(result) : value;
+  };
+
+  const keyOf = (text: string, path: ScalarPath): string => {
+    const result = text.includes("$") ? substitute(text, path) : text;
+    return result !== text && isPlainScalar(text) ? String(typed(result, "key")) : result;
   };
 
   const visit = (value: unknown, path: ScalarPath): unknown => {
-    if (typeof value === "string") return scalar(value, path, false);
+    if (typeof value === "string") return scalar(value, path);
     if (Array.isArray(value)) {
       const items = value.map((item, at) => visit(item, [...path, at]));
       return items.every((item, at) => item === value[at]) ? value : items;
@@ -50,7 +70,7 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
     const entries = new Map<string, unknown>();
     let isSame = true;
     for (const [written, part] of Object.entries(value)) {
-      const key = String(scalar(written, [...path, written], true));
+      const key = keyOf(written, [...path, written]);
       if (entries.has(key))
         throw new KeelsonError("InvalidTemplate", "the variables make two keys of a mapping equal: change one of them");
       entries.set(key, visit(part, [...path, written]));
@@ -59,6 +79,22 @@ export function substituteObject(object: JsonObject, substitute: Substitute): Js
     return isSame ? value : Object.fromEntries(entries);
   };
   return visit(object, []) as JsonObject;
+}
+
+function isPlainScalar(text: string): boolean {
+  return !NOT_PLAIN.test(text) && !SPECIAL.test(text);
+}
+
+/** Whether a result that YAML reads as a number or boolean is meant as text. */
+function staysText(
+  value: unknown,
+  { text, result, path }: { readonly text: string; readonly result: string; readonly path: ScalarPath },
+  { typeAt, isQuoted }: Fields,
+): boolean {
+  if (typeof value === "string" || value === null) return false;
+  const type = typeAt(path);
+  if (type !== "free-form") return type === "text";
+  return typeof value !== "boolean" && String(value) !== trimmed(result) && isQuoted(text, path);
 }
 
 /** Flux has a text of several lines as a block scalar, which drops last lines that have become empty. */
@@ -70,11 +106,15 @@ function chomped(result: string, text: string): string {
 
 /** Reads a text as the scalar that it is in YAML, with quotes or without. */
 function typed(text: string, wanted: "key" | "text" | "any"): unknown {
-  const plain = text.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
+  const plain = trimmed(text);
   const [quoted] = QUOTED.test(plain) ? documentsOf(`text: ${plain}`) : [];
   if (quoted !== undefined) return fieldOf(quoted, "text");
   const resolved = resolvePlain(plain);
   if (wanted === "key") return keyText(resolved) ?? plain;
   const { value } = resolved;
   return wanted === "text" || (typeof value === "number" && !Number.isFinite(value)) ? plain : value;
+}
+
+function trimmed(text: string): string {
+  return text.replace(/^[ \t\r]+|(?<![ \t\r])[ \t\r]+$/g, "");
 }

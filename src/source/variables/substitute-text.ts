@@ -3,6 +3,8 @@ import { KeelsonError } from "../../errors/index.ts";
 import { applyOperator, joined } from "./operators.ts";
 import { isDefault, type Part, parseVariables } from "./syntax.ts";
 
+const OUTER_BREAKS = /^[\r\n]+|(?<![\r\n])[\r\n]+$/g;
+
 /** The values of variables, by name. */
 export type Variables = Readonly<Record<string, string>>;
 
@@ -12,6 +14,8 @@ export interface SubstituteOptions {
   readonly onUndefined?: (name: string) => void;
   /** Take a `${` that starts no valid expression as text. */
   readonly isLenient?: boolean;
+  /** A value keeps its inner line breaks. */
+  readonly keepsLines?: boolean;
 }
 
 /**
@@ -23,7 +27,7 @@ export interface SubstituteOptions {
 export function substituteText(
   text: string,
   variables: Variables,
-  { onUndefined = reject, isLenient }: SubstituteOptions = {},
+  { onUndefined = reject, isLenient, keepsLines = false }: SubstituteOptions = {},
 ): string {
   const evaluate = (part: Part): string | undefined => {
     if (typeof part === "string") return part;
@@ -32,7 +36,7 @@ export function substituteText(
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     if (value === undefined && !isDefault(operator)) return void onUndefined(name);
     if (!operands.every((each) => each !== undefined)) return undefined;
-    return applyOperator(operator, (value ?? "").replaceAll("\n", ""), operands);
+    return applyOperator(operator, (value ?? "").replace(keepsLines ? OUTER_BREAKS : /\n/g, ""), operands);
   };
   if (!text.includes("$")) return text;
   return joined(
