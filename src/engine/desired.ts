@@ -9,7 +9,7 @@ import {
   RECREATE_ANNOTATION,
   refKey,
 } from "../object/index.ts";
-import { announces } from "./definitions.ts";
+import { announces } from "./coming-kinds.ts";
 import { activeDeclaration, describeDuplicates } from "./duplicates.ts";
 import { type ApplyPhase, phaseOf } from "./phase.ts";
 

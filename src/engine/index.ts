@@ -30,8 +30,9 @@ export { type Trial, tryAsNew, tryWrite } from "./actions/trial.ts";
 export type { Change, Executed, Outcome } from "./change-set.ts";
 export type { ChangedField } from "./changed-fields.ts";
 export type { Cluster } from "./cluster.ts";
+export { announces, CONSTRAINTS } from "./coming-kinds.ts";
 export { readinessIn } from "./decide.ts";
-export { announces, CONSTRAINTS, writesResourceOf } from "./definitions.ts";
+export { writesResourceOf } from "./definitions.ts";
 export type {
   Declared,
   DesiredInput,
