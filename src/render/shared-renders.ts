@@ -70,7 +70,8 @@ export class SharedRenders {
     const raw: RenderClient["raw"] = (method, url, options) => {
       looksUp ||= purposeOf(url.split("?")[0] ?? "") === "lookup";
       return inner.raw(method, url, options).catch((error: unknown) => {
-        looksUp ||= isKeelsonError(error, "NotFound", "NoMatch");
+        // The schemas are read for variables, and not by the chart.
+        looksUp ||= isKeelsonError(error, "NotFound", "NoMatch") && !url.startsWith("/openapi/");
         throw error;
       });
     };
