@@ -1,4 +1,4 @@
-import { structuredPatch } from "diff";
+import { type StructuredPatchHunk, structuredPatch } from "diff";
 import { escapeControls } from "../../log/index.ts";
 import type { FieldChange } from "../../operations/index.ts";
 import { formatYaml, type Paint } from "./report.ts";
@@ -9,6 +9,8 @@ import { formatYaml, type Paint } from "./report.ts";
  */
 const MAX_LINE = 300;
 const MAX_LINES = 60;
+const CONTEXT = 2;
+const MAX_EDITS = 500;
 const INDENT = "    ";
 
 /**
@@ -38,10 +40,23 @@ function changedLines({ before, after }: FieldChange): readonly Line[] {
   return [...linesOf(removed).map((text): Line => ["-", text]), ...linesOf(added).map((text): Line => ["+", text])];
 }
 
+/** The time for a diff grows with the square of the changes, so only the start of a long list of them is computed. */
 function lineDiff(before: string, after: string): readonly Line[] {
-  const { hunks } = structuredPatch("", "", before, after, "", "", { context: 2 });
+  const whole = structuredPatch("", "", before, after, "", "", { context: CONTEXT, maxEditLength: MAX_EDITS });
+  if (whole !== undefined) return linesOfHunks(whole.hunks, 0);
+  const [old, now] = [before.split("\n"), after.split("\n")];
+  const firstChange = old.findIndex((line, at) => line !== now[at]);
+  const start = Math.max(0, (firstChange < 0 ? old.length : firstChange) - CONTEXT);
+  const head = (lines: readonly string[]): string => `${lines.slice(start, start + MAX_EDITS).join("\n")}\n`;
+  const { hunks } = structuredPatch("", "", head(old), head(now), "", "", { context: CONTEXT });
+  // The last hunk may only show where the texts were cut.
+  const first = linesOfHunks(hunks.length > 1 ? hunks.slice(0, -1) : hunks, start).slice(0, MAX_LINES - 1);
+  return [...first, ["@", `… more than ${MAX_EDITS} lines change in all`]];
+}
+
+function linesOfHunks(hunks: readonly StructuredPatchHunk[], offset: number): readonly Line[] {
   return hunks.flatMap(({ lines, oldStart, newStart }): Line[] => [
-    ["@", `line ${oldStart}, then ${newStart}`],
+    ["@", `line ${offset + oldStart}, then ${offset + newStart}`],
     ...lines.flatMap((line): Line[] => {
       const sign = line.charAt(0);
       // Drop "\ No newline at end of file", which is only noise for a field value.
