@@ -34,6 +34,7 @@ export {
   isMentioned,
   isRefused,
   isRejected,
+  type Member,
   type Named,
   named,
   renderOf,

@@ -52,11 +52,12 @@ export { type AuditQuery, audit, followAudit, verifyAudit } from "./history/audi
 export type { DiffQuery } from "./history/diff.ts";
 export { diffRevisions, readRevisionDiff } from "./history/diff.ts";
 export { fsck } from "./history/fsck.ts";
-export { findRejectedRevisions, history, readHistory } from "./history/history.ts";
+export { history, historyOf, rejectedRevisions } from "./history/history.ts";
 export type { HistoryPorts } from "./history/history-ports.ts";
+export { type HistorySet, readHistorySet } from "./history/history-ports.ts";
 export type * from "./history/reports.ts";
 export type { RollbackTarget } from "./history/rollback.ts";
-export { findPreviousRevision, previousRevision, requestRollback, rollback } from "./history/rollback.ts";
+export { previousRevision, previousRevisionIn, requestRollback, rollback } from "./history/rollback.ts";
 export { showRevision } from "./history/show.ts";
 export { checkAdded } from "./offline/check-added.ts";
 export { type ConfigMapNames, configMaps } from "./offline/config-maps.ts";

@@ -4,11 +4,13 @@ import type { RevisionSummary } from "../../history/index.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { DiffQuery } from "../../operations/index.ts";
 import {
-  findPreviousRevision,
-  findRejectedRevisions,
   type HistoryPorts,
-  readHistory,
+  type HistorySet,
+  historyOf,
+  previousRevisionIn,
+  readHistorySet,
   readRevisionDiff,
+  rejectedRevisions,
 } from "../../operations/index.ts";
 import type { ObjectDiff, RevisionDiff, Revisions, RevisionView } from "../api/history-types.ts";
 import { holdOf } from "./control.ts";
@@ -43,10 +45,10 @@ export class DashboardHistory {
   }
 
   async revisions(signal: AbortSignal, text: string | undefined, status: StatusReport | undefined): Promise<Revisions> {
-    const ports = this.ports(signal);
-    const history = await readHistory(ports, text, status);
+    const set = await readHistorySet(this.ports(signal));
+    const history = await historyOf(set, { addon: text, status, signal });
     const { revisions, hold, pins, addon } = history;
-    const rejected = await findRejectedRevisions(ports, revisions);
+    const rejected = rejectedRevisions(set, revisions);
     const newestFirst = revisions
       .map((summary): RevisionView => {
         const addons = rejected.get(summary.revision)?.filter((name) => name === (addon ?? name)) ?? [];
@@ -60,7 +62,7 @@ export class DashboardHistory {
         };
       })
       .sort((a, b) => b.revision - a.revision);
-    const previous = addon === undefined ? previousOfSet(newestFirst, hold) : await previousOfAddon(ports, addon);
+    const previous = addon === undefined ? previousOfSet(newestFirst, hold) : previousOfAddon(set, addon);
     return {
       revisions: newestFirst,
       unapplied: unappliedOf(history, status),
@@ -100,7 +102,9 @@ export class DashboardHistory {
   #lookUp(onKnown: () => void): void {
     if (this.#isAsking) return;
     this.#isAsking = true;
-    readHistory(this.ports(AbortSignal.timeout(LOOK_UP_WITHIN_MS)))
+    const signal = AbortSignal.timeout(LOOK_UP_WITHIN_MS);
+    readHistorySet(this.ports(signal))
+      .then((set) => historyOf(set, { signal }))
       .then(({ revisions }) => {
         this.#known = revisions.map(revisionOf).at(-1) ?? this.#known;
         onKnown();
@@ -126,10 +130,13 @@ function previousOfSet(newestFirst: readonly RevisionView[], pin?: { readonly re
 }
 
 /** The revision that `keelson rollback ADDON` would choose; undefined if that command would fail. */
-function previousOfAddon(ports: HistoryPorts, addon: string): Promise<number | undefined> {
-  return findPreviousRevision(ports, addon).catch((error: unknown): undefined => {
+function previousOfAddon(set: HistorySet, addon: string): number | undefined {
+  try {
+    return previousRevisionIn(set, addon);
+  } catch (error) {
     if (!isKeelsonError(error, "Refused")) throw error;
-  });
+    return undefined;
+  }
 }
 
 function revisionOf(summary: RevisionSummary): RevisionView {

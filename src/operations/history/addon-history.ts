@@ -3,12 +3,13 @@ import {
   changeOf,
   type Entry,
   isInstalled,
+  type Member,
   type Named,
   ownCause,
   renderOf,
   type StatusReport,
 } from "../../addons/index.ts";
-import { versionInRevision } from "../status/addon-name.ts";
+import { versionOfObjects } from "../../manifest/index.ts";
 import { type HistorySet, ifUnreadable, isoOf } from "./history-ports.ts";
 import type { AddonOutcome, HistoryReport } from "./reports.ts";
 
@@ -24,22 +25,40 @@ export async function revisionsOfAddon(
 ): Promise<readonly Row[]> {
   const [{ revisions, state }, { name, addon }] = [set, subject];
   const numbers = new Set([...addon.history.map(({ revision }) => revision), pin ?? 0]);
-  const rows: Row[] = [];
-  for (const revision of [...numbers].sort((a, b) => a - b)) {
-    const entry = revisions.entryOf(name, revision);
-    if (entry === undefined || !state.notes.has(revision)) continue;
-    const summary = revisions.summary(revision, name);
-    const chart = renderOf(addon, entry.version.render)?.details?.chart;
-    const loaded = chart === undefined ? await revisions.load(revision, signal, name).catch(ifUnreadable) : undefined;
-    const version = chart?.version ?? (loaded && versionInRevision(loaded, name));
-    rows.push({
+  const entries = [...numbers]
+    .sort((a, b) => a - b)
+    .flatMap((revision) => {
+      const entry = state.notes.has(revision) ? revisions.entryOf(name, revision) : undefined;
+      const chart = renderOf(addon, entry?.version.render)?.details?.chart;
+      return entry === undefined ? [] : { revision, entry, chart };
+    });
+  const withoutChart = entries.flatMap(({ entry, chart }) => (chart === undefined ? entry : []));
+  const versions = await versionsOf(set, withoutChart, signal);
+  return entries.map(({ revision, entry, chart }) => {
+    const [summary, version] = [revisions.summary(revision, name), chart?.version ?? versions.get(entry)];
+    return {
       ...summary,
       ...changeIn(summary, subject, entry),
       outcome: revision === pin ? "pinned" : outcomeOf(addon.history, entry),
       ...(version && { version }),
-    });
-  }
-  return rows;
+    };
+  });
+}
+
+/** The version in the manifests of each entry. One load for all reads each pack once. */
+async function versionsOf(
+  { bodies }: HistorySet,
+  entries: readonly Entry[],
+  signal: AbortSignal,
+): Promise<ReadonlyMap<Entry, string | undefined>> {
+  const membersOf = ({ version }: Entry): readonly Member[] => [...version.manifests.members.values()];
+  await bodies.load(entries.flatMap(membersOf), signal).catch(ifUnreadable);
+  return new Map(
+    entries.map((entry) => [
+      entry,
+      versionOfObjects(membersOf(entry).flatMap((each) => bodies.getAsStored(each) ?? [])),
+    ]),
+  );
 }
 
 function changeIn(

@@ -6,20 +6,29 @@ import { withClient } from "../../setup/index.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
 import { revisionsOfAddon, unappliedOfAddon } from "./addon-history.ts";
 import { addonWithHistory } from "./addon-names.ts";
-import { type HistoryPorts, historyPorts, readHistorySet } from "./history-ports.ts";
+import { type HistorySet, historyPorts, readHistorySet } from "./history-ports.ts";
 import type { HistoryReport } from "./reports.ts";
 
 /** The revisions of the set. If `addon` is set, only that add-on's revisions, plus its upgrades that were not applied. */
 export function history(settings: Settings, io: OperationIo, addon?: string): Promise<HistoryReport> {
   return withClient(settings, io, async (client) => {
     const ports = historyPorts(settings, client, io);
-    return readHistory(ports, addon, addon === undefined ? undefined : (await findStatusIfReadable(ports)).report);
+    const status = addon === undefined ? undefined : (await findStatusIfReadable(ports)).report;
+    return historyOf(await readHistorySet(ports), { addon, status, signal: io.signal });
   });
 }
 
+interface HistoryQuery {
+  readonly addon?: string | undefined;
+  readonly status?: StatusReport | undefined;
+  readonly signal: AbortSignal;
+}
+
 /** The revisions of a set or of one add-on, oldest first, with the pins. `status` tells why an upgrade is not applied. */
-export async function readHistory(ports: HistoryPorts, text?: string, status?: StatusReport): Promise<HistoryReport> {
-  const set = await readHistorySet(ports);
+export async function historyOf(
+  set: HistorySet,
+  { addon: text, status, signal }: HistoryQuery,
+): Promise<HistoryReport> {
   const { setPin, pins = [] } = set.control;
   const reportOf = (shown: readonly PinReport[]): Pick<HistoryReport, "hold" | "pins"> => ({
     ...(setPin && { hold: pinReport(setPin) }),
@@ -33,18 +42,17 @@ export async function readHistory(ports: HistoryPorts, text?: string, status?: S
   const own = pins.filter(({ addon }) => addon === subject.name);
   return {
     addon: subject.name,
-    revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, signal: ports.signal }),
+    revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, signal }),
     ...reportOf(own.map(pinReport)),
     ...unappliedOfAddon(set, subject, status),
   };
 }
 
 /** The add-ons whose version in each revision was rolled back automatically. Omits the revisions that have none. */
-export async function findRejectedRevisions(
-  ports: HistoryPorts,
+export function rejectedRevisions(
+  { state, revisions }: HistorySet,
   summaries: readonly RevisionSummary[],
-): Promise<ReadonlyMap<number, readonly string[]>> {
-  const { state, revisions } = await readHistorySet(ports);
+): ReadonlyMap<number, readonly string[]> {
   const rejected = new Set(state.rejected);
   const found = summaries.map(({ revision }) => {
     const names = [...state.addons.keys()].filter((name) => {

@@ -6,7 +6,15 @@ import { withClient } from "../../setup/index.ts";
 import { versionInRevision } from "../status/addon-name.ts";
 import { rejectOlderDaemon } from "../status/stored-status.ts";
 import { addonWithHistory } from "./addon-names.ts";
-import { type HistoryPorts, historyPorts, isoOf, type Request, readHistorySet, requestOf } from "./history-ports.ts";
+import {
+  type HistoryPorts,
+  type HistorySet,
+  historyPorts,
+  isoOf,
+  type Request,
+  readHistorySet,
+  requestOf,
+} from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
 import { readRestorable } from "./restorable.ts";
 import { readEffect } from "./rollback-effect.ts";
@@ -55,12 +63,13 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
  * the last earlier version which was applied and not rejected.
  */
 export function previousRevision(settings: Settings, addon: string, io: OperationIo): Promise<number> {
-  return withClient(settings, io, (client) => findPreviousRevision(historyPorts(settings, client, io), addon));
+  return withClient(settings, io, async (client) =>
+    previousRevisionIn(await readHistorySet(historyPorts(settings, client, io)), addon),
+  );
 }
 
 /** See {@link previousRevision}. */
-export async function findPreviousRevision(ports: HistoryPorts, text: string): Promise<number> {
-  const set = await readHistorySet(ports);
+export function previousRevisionIn(set: HistorySet, text: string): number {
   const { name } = addonWithHistory(set, text);
   const pin = set.control.pins?.find(({ addon }) => addon === name) ?? set.control.setPin;
   if (pin?.rejected !== undefined) {
