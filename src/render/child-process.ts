@@ -11,10 +11,17 @@ export interface Limits {
   readonly timeMs: number;
   /** Enforced on Linux only. */
   readonly residentBytes: number;
+  /** For all running programs together. The largest is killed. */
+  readonly totalBytes: number;
   readonly outputBytes: number;
 }
 
-export const LIMITS: Limits = { timeMs: 60_000, residentBytes: 512 * MIB, outputBytes: 20 * MIB };
+export const LIMITS: Limits = {
+  timeMs: 60_000,
+  residentBytes: 512 * MIB,
+  totalBytes: 1024 * MIB,
+  outputBytes: 20 * MIB,
+};
 
 /** The programs that render packages. */
 export type ProgramName = "helm" | "kustomize";
@@ -29,6 +36,8 @@ export interface Invocation {
   /** All environment variables of the child process. No others are inherited. */
   readonly env: Environment;
   readonly limits: Limits;
+  /** The memory of each program that shares `Limits.totalBytes`, as last measured. */
+  readonly inUse?: Map<object, number> | undefined;
 }
 
 const INSTALL: Readonly<Record<ProgramName, string>> = {
@@ -38,7 +47,7 @@ const INSTALL: Readonly<Record<ProgramName, string>> = {
 
 /** Runs a program and returns its standard output. The process has ended when the promise settles. */
 export async function runProgram(
-  { name, command, args, cwd, env, limits }: Invocation,
+  { name, command, args, cwd, env, limits, inUse = new Map() }: Invocation,
   signal: AbortSignal,
 ): Promise<string> {
   const exceeded = (what: string): KeelsonError =>
@@ -49,8 +58,14 @@ export async function runProgram(
   let poll: NodeJS.Timeout | undefined;
   const onStart = (pid: number | undefined): void => {
     poll = setInterval(() => {
-      if ([pid, ...(isGroup ? childrenOf(pid) : [])].some((each) => residentBytes(each) > limits.residentBytes))
+      const own = Math.max(...[pid, ...(isGroup ? childrenOf(pid) : [])].map(residentBytes));
+      const all = [...inUse.set(controller, own).values()];
+      if (own > limits.residentBytes)
         controller.abort(exceeded(`used more than ${limits.residentBytes / MIB} MiB of memory`));
+      else if (own === Math.max(...all) && all.reduce((sum, each) => sum + each) > limits.totalBytes)
+        controller.abort(
+          exceeded(`was the largest of renders that used more than ${limits.totalBytes / MIB} MiB together`),
+        );
     }, MEMORY_POLL_MS);
   };
   const bounds = { timeoutMs: limits.timeMs, maxOutputBytes: limits.outputBytes };
@@ -65,6 +80,7 @@ export async function runProgram(
     throw new KeelsonError("InvalidTemplate", `${name}: ${why}`);
   } finally {
     clearInterval(poll);
+    inUse.delete(controller);
     unlink();
   }
 }

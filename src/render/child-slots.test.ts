@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { ManualClock } from "../async/index.ts";
 import { ChildSlots } from "./child-slots.ts";
 
-it("starts a second program only while the first is slow, and never a third", async () => {
+it("starts another program only while the others are slow, and never more than nine", async () => {
   const clock = new ManualClock();
   const slots = new ChildSlots(clock);
   const ends: (() => void)[] = [];
@@ -14,10 +14,12 @@ it("starts a second program only while the first is slow, and never a third", as
     return ends.length;
   };
 
-  const all = [hang(), hang(), hang()];
+  const all = Array.from({ length: 10 }, hang);
 
-  expect([await startedAfter(2_000), await startedAfter(2_000), await startedAfter(60_000)]).toEqual([1, 2, 2]);
+  expect([await startedAfter(2_000), await startedAfter(2_000)]).toEqual([1, 2]);
+  for (let turn = 0; turn < 10; turn++) await startedAfter(3_000);
+  expect(ends).toHaveLength(9);
   ends[1]?.();
   await all[1];
-  expect(await startedAfter(0)).toBe(3);
+  expect(await startedAfter(0)).toBe(10);
 });

@@ -2,18 +2,21 @@ import { type Clock, Limiter } from "../async/index.ts";
 
 /** A normal render takes up to two seconds of CPU time. A render that runs longer than this may be hanging. */
 const SLOW_MS = 3_000;
+/** How many slow renders may run beside the others. `Limits.totalBytes` bounds their memory. */
+const MAX_SLOW = 8;
 
-/**
- * Normally runs one child process at a time. A second process may start if the first is slow, so that a hanging chart does
- * not block other charts.
- */
+/** Runs `count` tasks at a time. A slow task no longer counts, so that a hanging chart does not take the place of others. */
 export class ChildSlots {
+  /** See `Invocation.inUse`. */
+  readonly inUse: Map<object, number> = new Map();
   readonly #clock: Clock;
-  readonly #all: Limiter = new Limiter(2);
-  readonly #justStarted: Limiter = new Limiter(1);
+  readonly #all: Limiter;
+  readonly #justStarted: Limiter;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, count = 1) {
     this.#clock = clock;
+    this.#all = new Limiter(count + MAX_SLOW);
+    this.#justStarted = new Limiter(count);
   }
 
   /** Runs `task` when a slot is free. If `signal` fires during the wait, rejects with `Aborted` and never starts the task. */

@@ -163,6 +163,12 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     await expect(render(CHART, files, { limits: { residentBytes: 2 ** 27 } })).rejects.toThrow("more than 128 MiB");
   });
 
+  it.runIf(process.platform === "linux")("is killed if all renders together exceed their memory limit", async () => {
+    const files = chartOf(`{{ $x := repeat 200000000 "x" }}${LOOP}`);
+
+    await expect(render(CHART, files, { limits: { totalBytes: 2 ** 27 } })).rejects.toThrow("128 MiB together");
+  });
+
   it("is killed when the signal fires", async () => {
     const stop = new AbortController();
     setTimeout(() => stop.abort(), 400);

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { Limiter, systemClock } from "../async/index.ts";
+import { systemClock } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import {
   describeArgoHook,
@@ -96,7 +96,7 @@ type TreePackage = ValidPackage & { readonly tree: PackageFiles };
 export class Renderer {
   readonly #settings: RenderSettings;
   /** Allows two renders at once, so that one package's output is parsed while Helm or kustomize runs for the next. */
-  readonly #turns: Limiter = new Limiter(2);
+  readonly #turns: ChildSlots = new ChildSlots(systemClock, 2);
   readonly #children: ChildSlots = new ChildSlots(systemClock);
   #hasHelm4 = false;
 

@@ -77,7 +77,10 @@ export class Workspace {
     const inherited = Object.entries(settings.environment).filter(([key]) => INHERITED.test(key));
     const env = { ...Object.fromEntries(inherited), HOME: root, TMPDIR: root };
     const run = (): Promise<string> =>
-      runProgram({ name, command: commandOf(settings, name), args, cwd: root, env, limits }, this.signal);
+      runProgram(
+        { name, command: commandOf(settings, name), args, cwd: root, env, limits, inUse: settings.children?.inUse },
+        this.signal,
+      );
     return settings.children?.run(run, this.signal) ?? run();
   }
 }
