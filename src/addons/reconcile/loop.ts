@@ -13,6 +13,7 @@ import { isConverting } from "../migration/fence.ts";
 import { finishConversion, savedStateOf } from "../migration/index.ts";
 import type { StatusInput } from "../status/status.ts";
 import type { StatusReport } from "../status/status-reports.ts";
+import { CommitGate, upgradesOf } from "./commit-gate.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Entry } from "./journal-entries.ts";
 import type { LoopOptions } from "./loop-options.ts";
@@ -38,6 +39,7 @@ export class AddonLoop {
   readonly #changed: Signal = new Signal();
   readonly #reports: LoopReports;
   readonly #steps: LoopSteps;
+  readonly #commits: CommitGate;
   #term: Term | undefined;
   #imported: Pin | undefined;
   /** Whether a user's change or the end of a render waits for the loop, which then does not wait for more events. */
@@ -82,6 +84,11 @@ export class AddonLoop {
     };
     this.#steps = new LoopSteps(this.parts, ports, options, { ...shared, onDeclared, isDaemon: mode === "daemon" });
     this.#reports = new LoopReports(this.parts, ports, options, shared.term);
+    this.#commits = new CommitGate({
+      clock: ports.clock,
+      upgrades: () => (shared.term() === undefined ? new Map() : upgradesOf(this.parts)),
+      take: (snapshot) => this.#take(snapshot),
+    });
   }
 
   /** Reads the state that is stored in the cluster. Called at startup, and again when a daemon becomes the leader. */
@@ -129,11 +136,15 @@ export class AddonLoop {
 
   /** Called with each snapshot of a daemon's source. */
   onSnapshot(snapshot: ManifestSnapshot): void {
+    this.#commits.offer(snapshot);
+  }
+
+  #take(snapshot: ManifestSnapshot): void {
     this.parts.pipeline.take(snapshot, this.#signal).then(
       () => this.#reports.onSuccess("source"),
       (error: unknown) => {
         // Discovery may have failed for a moment. The pipeline ignores this snapshot once it has a newer one.
-        const retry = (): void => void (this.#signal.aborted || this.onSnapshot(snapshot));
+        const retry = (): void => void (this.#signal.aborted || this.#take(snapshot));
         if (!isAborted(error)) this.#ports.clock.after(this.#reports.onFailure(error, "source"), retry);
       },
     );

@@ -1,0 +1,36 @@
+import { expect, it } from "vitest";
+import { ManualClock } from "../../async/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { CommitGate } from "./commit-gate.ts";
+
+/** A gate before a chart whose render never ends. Each snapshot that passes gives the chart a new input. */
+function hanging(artifact?: object) {
+  const [clock, taken] = [new ManualClock(), [] as number[]];
+  const gate = new CommitGate({
+    clock,
+    upgrades: () => new Map(taken.length === 0 ? [] : [["a", { input: String(taken.at(-1)), from: 1 }]]),
+    take: ({ sequence }) => void taken.push(sequence),
+  });
+  const offer = (...all: number[]) => all.map((sequence) => gate.offer({ sequence, artifact } as ManifestSnapshot));
+  return { clock, taken, offer };
+}
+
+it("takes the fix of a hanging render at once, and holds later commits for a limited time", async () => {
+  const { clock, taken, offer } = hanging({ digest: "0" });
+
+  offer(1, 2, 3, 4);
+  await clock.advance(19_000);
+  expect(taken).toEqual([1, 2]);
+
+  await clock.advance(2_000);
+  offer(5);
+  expect(taken).toEqual([1, 2, 4, 5]);
+});
+
+it("holds no change of a directory", () => {
+  const { taken, offer } = hanging();
+
+  offer(1, 2, 3, 4);
+
+  expect(taken).toEqual([1, 2, 3, 4]);
+});

@@ -1,0 +1,68 @@
+import type { Clock } from "../../async/index.ts";
+import type { ManifestSnapshot } from "../../manifest/index.ts";
+import { type StageParts, stagesOf } from "../status/stages.ts";
+
+/** A render or hook may hang, and the next commit may be its fix. */
+const HOLD_AT_MOST_MS = 20_000;
+const AGAIN_MS = 100;
+
+/** An upgrade that is being rendered or runs its hooks. */
+export interface Upgrade {
+  readonly input: string | undefined;
+  /** The revision of the version that it replaces. */
+  readonly from: number | undefined;
+}
+
+/** The upgrades that a newer commit would cancel, by add-on. */
+export function upgradesOf(parts: StageParts): ReadonlyMap<string, Upgrade> {
+  return new Map(
+    [...stagesOf(parts)].flatMap(([name, { stage, isUnderWay }]) => {
+      const addon = parts.cycle.state.addons.get(name);
+      const upgrade = { input: addon?.source?.input, from: addon?.history.at(-1)?.revision };
+      return isUnderWay && (stage === "rendering" || stage === "hooks") ? [[name, upgrade] as const] : [];
+    }),
+  );
+}
+
+interface GatePorts {
+  readonly clock: Clock;
+  readonly upgrades: () => ReadonlyMap<string, Upgrade>;
+  readonly take: (snapshot: ManifestSnapshot) => void;
+}
+
+/**
+ * Lets a package finish its upgrade before the next commit or artifact, if the last one has already cancelled an upgrade of
+ * it. Otherwise a chart that changes with every commit would never be applied. The whole commit waits, so that no two are mixed.
+ */
+export class CommitGate {
+  readonly #ports: GatePorts;
+  /** What was under way when the last snapshot was taken. */
+  #before: ReadonlyMap<string, Upgrade> = new Map();
+  #newest: ManifestSnapshot | undefined;
+
+  constructor(ports: GatePorts) {
+    this.#ports = ports;
+  }
+
+  offer(snapshot: ManifestSnapshot): void {
+    const isHolding = this.#newest !== undefined;
+    this.#newest = snapshot;
+    if (!isHolding) this.#pass(this.#ports.clock.monotonic() + HOLD_AT_MOST_MS);
+  }
+
+  #pass(deadline: number): void {
+    const [{ clock, upgrades, take }, snapshot] = [this.#ports, this.#newest];
+    if (snapshot === undefined) return;
+    const now = snapshot.artifact === undefined ? new Map<string, Upgrade>() : upgrades();
+    const isStarving = [...now].some(([name, { input, from }]) => {
+      const before = this.#before.get(name);
+      return before !== undefined && before.from === from && before.input !== input;
+    });
+    if (isStarving && clock.monotonic() < deadline) {
+      clock.after(AGAIN_MS, () => this.#pass(deadline));
+      return;
+    }
+    [this.#before, this.#newest] = [isStarving ? new Map() : now, undefined];
+    take(snapshot);
+  }
+}
