@@ -18,8 +18,8 @@ import type { PackageView } from "../desired/package-view.ts";
 import { cleanupStep, disposableHooks } from "../hooks/cleanup.ts";
 import { jobOf } from "../hooks/hooks.ts";
 import { attemptStep, clearStep, isWrittenOrStuck, startStep } from "../hooks/steps.ts";
-import { apisDigest } from "../store/rendered.ts";
 import { ManagerWarnings } from "../take-over/manager-warnings.ts";
+import { ApiPoll } from "./api-poll.ts";
 import { CapabilityReader } from "./capabilities.ts";
 import { hasOtherValues } from "./live-values.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
@@ -54,7 +54,11 @@ export class Packages {
   readonly managers: ManagerWarnings;
   readonly rotations: Rotations;
   readonly checks: Checks;
-  readonly #capabilities: CapabilityReader;
+  /** Limits the renders of a plan to the package of this name or folder. */
+  only: string | undefined;
+  /** Whether `only` has left out a render that is due. */
+  hasLeftOut = false;
+  readonly #apis: ApiPoll;
   readonly #ports: PackagesPorts;
   readonly #files: PackageFiles;
   readonly #steps: Steps;
@@ -63,10 +67,6 @@ export class Packages {
   #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
   #views: readonly PackageView[] = [];
   #jobs: ReadonlyMap<string, HookJob> = new Map();
-  #apis: Digest = "unknown";
-  #pollAt = 0;
-  /** Whether the APIs may have changed since the last poll, or were still changing then. */
-  #isPollDue = false;
   /** Whether a hook has waited for objects or files in the last {@link run}. */
   #isWaiting = false;
   /** The packages whose stored render has the marks of a plan. */
@@ -74,11 +74,12 @@ export class Packages {
 
   constructor(ports: PackagesPorts) {
     this.#ports = ports;
-    this.#capabilities = new CapabilityReader(ports.clock);
+    const capabilities = new CapabilityReader(ports.clock);
+    this.#apis = new ApiPoll(ports, capabilities);
     this.#files = new PackageFiles(ports);
     this.#steps = new Steps(ports, (name) => this.#inputsOf(name));
     this.checks = new Checks(ports);
-    this.#renders = new RenderSteps(ports, this.#files, this.#capabilities, this.checks);
+    this.#renders = new RenderSteps(ports, this.#files, capabilities, this.checks);
     this.rotations = new Rotations(ports, this.#files, () => this.#renders.programs());
     this.managers = new ManagerWarnings(ports, () => this.#files.copies);
     this.#webhooks = new NewWebhooks(ports, this.#steps);
@@ -134,7 +135,7 @@ export class Packages {
 
   /** See `ClusterView.apis`. It changes only once the APIs have stopped changing. */
   get apis(): Digest {
-    return this.#apis;
+    return this.#apis.digest;
   }
 
   /** Whether a chart is rendered again if the cluster's version or APIs change. */
@@ -183,7 +184,7 @@ export class Packages {
     if (this.isEmpty) return this.managers.againInMs;
     const { followsApis, intervalMs = SETTLED_APIS_MS } = this.#ports;
     const follows = followsApis && this.readsCluster;
-    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (follows && this.#isPollDue);
+    const polls = this.jobs.size > 0 || this.#steps.running.size > 0 || (follows && this.#apis.isDue);
     const times = [
       this.#isWaiting ? WAIT_MS : undefined,
       polls ? CHECK_MS : IDLE_MS,
@@ -258,9 +259,8 @@ export class Packages {
   }
 
   /** Reads the cluster's version and APIs now, without waiting for them to stop changing. */
-  async readApis(term: Term): Promise<void> {
-    await this.#capabilities.read(term);
-    await this.#poll(term);
+  readApis(term: Term): Promise<void> {
+    return this.#apis.read(term);
   }
 
   /** Starts the tasks in the background, continues the stored attempts, and does the upkeep that is due. */
@@ -273,7 +273,7 @@ export class Packages {
     this.managers.follow(term);
     this.rotations.follow(term);
     if (this.isEmpty || !isUsable(view.situation)) return;
-    if (followsApis && !isSinglePass && this.readsCluster) this.#pollIfDue(term);
+    if (followsApis && !isSinglePass && this.readsCluster) this.#apis.follow(term);
     const byName = new Map(tasks.map((task) => [task.addon, task]));
     const due = new Map(this.#all.map((subject) => [subject.name, this.#stepsOf(subject, byName.get(subject.name))]));
     // A render's error stays through a pause or a wait, until the files change.
@@ -296,7 +296,8 @@ export class Packages {
         (render && render.purpose !== "apis" ? this.#renders.stepFor(render) : undefined) ??
         this.#renders.syncStep(subject) ??
         checkStep(this.checks, check);
-      await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
+      if (!isNamed(subject, this.only)) this.hasLeftOut ||= step !== undefined;
+      else await (step === undefined ? this.#markStored(subject, term) : this.#steps.start(subject.name, step, term));
     };
     this.rotations.follow(term);
     await Promise.all(this.rotations.running);
@@ -353,28 +354,6 @@ export class Packages {
     view.bodies.add([...(marked?.hooks ?? []), ...(stored.id === addon.next ? (marked?.objects ?? []) : [])]);
   }
 
-  /** Polls in the background, at most once a second. Wakes the loop if another poll must follow. */
-  #pollIfDue(term: Term): void {
-    const { clock, onChange } = this.#ports;
-    this.#isPollDue = clock.monotonic() < this.#pollAt;
-    if (this.#isPollDue) return;
-    this.#pollAt = clock.monotonic() + CHECK_MS / 2;
-    const again = (): void => {
-      this.#isPollDue = true;
-      if (!term.signal.aborted) onChange();
-    };
-    // The engine reports an API server that does not respond.
-    this.#poll(term).then(() => this.#capabilities.settled === undefined && again(), again);
-  }
-
-  async #poll(term: Term): Promise<void> {
-    await this.#capabilities.poll(term);
-    const { settled } = this.#capabilities;
-    if (settled === undefined || apisDigest(settled) === this.#apis) return;
-    this.#apis = apisDigest(settled);
-    this.#ports.onChange();
-  }
-
   #factsOf(name: string, found: ResolvedPackage): PackageFacts {
     const ports = this.#ports;
     const failure = this.#steps.failureOf(name) ?? this.rotations.failureOf(name);
@@ -398,4 +377,8 @@ export class Packages {
     const files = [found?.kind === "valid" ? found.legacyInput : undefined, found?.input, found?.folder];
     return [...files, requests?.refresh, requests?.retry, requests?.adopt?.at, requests?.ignoreManager].join();
   }
+}
+
+function isNamed({ name, addon }: Named, text: string | undefined): boolean {
+  return text === undefined || [name, addon.settings.folder].includes(text.replace(/\/$/, ""));
 }

@@ -137,7 +137,11 @@ async function review(invocation: BackedInvocation, base: string, limit: number 
 }
 
 function hasChanges(report: Pick<PlanReport, "steps" | "packages">): boolean {
-  return changesIn(report) > 0 || report.packages?.some(({ hooks }) => hooks.length > 0) === true;
+  // All objects of an installation may wait for another add-on's CRD.
+  const acts = report.packages?.some(
+    ({ hooks, action, paused }) => hooks.length > 0 || (action === "install" && !paused),
+  );
+  return changesIn(report) > 0 || acts === true;
 }
 
 /** How many objects a plan would write to. */

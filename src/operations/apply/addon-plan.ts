@@ -2,7 +2,7 @@ import type { Place } from "../../addons/index.ts";
 import { addonAt, isAddonFile } from "../../addons/index.ts";
 import { addonOf } from "../../manifest/index.ts";
 import { refKey } from "../../object/index.ts";
-import type { PlanReport } from "../reports.ts";
+import type { PlanReport, StepReport } from "../reports.ts";
 import { requireAddon } from "../status/addon-name.ts";
 import { heldOfAddon } from "../status/addon-status.ts";
 import type { OpenLoop } from "./open-loop.ts";
@@ -52,4 +52,18 @@ export function planOfAddon(report: PlanReport, { parts: { engine }, directory }
     ...(report.warnings && { warnings: report.warnings.filter((each) => each.addon === addon) }),
     ...(report.pins && { pins: report.pins.filter((pin) => pin.addon === addon) }),
   };
+}
+
+/**
+ * Whether a package's plan holds without the renders of the others. They could supply what it lacks or waits for, or take
+ * over what it drops.
+ */
+export function standsAlone({ addon, steps, problems }: PlanReport, { parts }: OpenLoop): boolean {
+  const { inventory } = parts.keeper.stored;
+  const isPlain = ({ action, object, unchecked, after }: StepReport): boolean =>
+    ["create", "apply", "ensure"].includes(action) &&
+    (unchecked ?? after) === undefined &&
+    (inventory.get(refKey(object))?.addon ?? addon) === addon;
+  const drops = [...inventory].some(([key, item]) => item.addon === addon && !parts.engine.desired.objects.has(key));
+  return problems.length === 0 && !drops && steps.every(isPlain);
 }

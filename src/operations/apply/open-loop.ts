@@ -72,6 +72,8 @@ export interface PassOptions extends SetOptions {
   readonly isForApply?: boolean;
   /** Plans with this control ConfigMap instead of the stored one, to preview a user's request. */
   readonly control?: OwnConfigMap | undefined;
+  /** Renders only the package of this name or folder. */
+  readonly only?: string | undefined;
 }
 
 /** An add-on reconcile loop that has read the files and the cluster. */
@@ -226,6 +228,7 @@ export async function openLoop(
   });
   const loop = new AddonLoop({ ...ports, changeLog }, { ...options, mode, listener, stored, former }, signal);
   const { parts } = loop;
+  parts.packages.only = options.only;
   await parts.applySet?.open(signal);
   parts.engine.start(signal, "list");
   await loop.restore(

@@ -18,7 +18,7 @@ import { describeRef, parseRefKey, refKey } from "../../object/index.ts";
 import { placeOfError } from "../offline/error-place.ts";
 import type { PlanReport } from "../reports.ts";
 import { removedAddons } from "../status/removed-addons.ts";
-import { planOfAddon } from "./addon-plan.ts";
+import { planOfAddon, standsAlone } from "./addon-plan.ts";
 import { desiredDigest } from "./bound-plan.ts";
 import { lapsedWarnings } from "./lapsed-warnings.ts";
 import { networkWarnings } from "./network-warnings.ts";
@@ -46,6 +46,12 @@ export async function planPass(
     const empty = { desired: "", steps: [], summary: {}, held: { objects: [] }, omitted: [] };
     return { version: 1, set: options.set, path: resolve(options.path), ...empty, problems: [missing] };
   }
+  const first = await openPrediction(ports, { ...options, inputs, only: options.addon }, signal);
+  const { packages, cycle } = first.opened.parts;
+  if (!packages.hasLeftOut) return planOpened(first, options, signal);
+  const isRendered = cycle.choiceOf(options.addon?.replace(/\/$/, "") ?? "")?.reason.kind === "current";
+  const alone = isRendered ? await planOpened(first, options, signal) : undefined;
+  if (alone !== undefined && standsAlone(alone, first.opened)) return alone;
   return planOpened(await openPrediction(ports, { ...options, inputs }, signal), options, signal);
 }
 

@@ -76,20 +76,24 @@ export interface OfflineDirectory {
 interface OfflineOptions extends RenderSettings, Pick<ChartContext, "kubeVersion"> {
   readonly isPartial: boolean;
   readonly defaultNamespace?: string | undefined;
+  readonly only?: string | undefined;
   /** A cache of renders, by package folder and input. */
   readonly renders?: Map<string, Promise<OfflinePackage>>;
 }
 
 type OfflineIo = OperationIo & Pick<SopsOptions, "onPlaceholders">;
 
-/** Reads the directory, renders its packages and merges its overrides, without a cluster. */
-export async function loadOffline(settings: Settings, io: OfflineIo): Promise<OfflineDirectory> {
+/**
+ * Reads the directory, renders its packages and merges its overrides, without a cluster. With `only`, the packages of other
+ * names and folders have no objects.
+ */
+export async function loadOffline(settings: Settings, io: OfflineIo, only?: string): Promise<OfflineDirectory> {
   const files = await loadEnvironment(commandSource(settings, io), settings.environment, io.signal);
   if (settings.environment === undefined && files.environments?.available?.length)
     io.log.warn("No environment's overrides are included: pass --environment with one of {environments}", {
       environments: files.environments.available.join(", "),
     });
-  const loaded = await renderOffline(files, offlineOptions(settings, io), io.signal);
+  const loaded = await renderOffline(files, { ...offlineOptions(settings, io), only }, io.signal);
   warnOfMissingCluster([loaded], settings, io);
   return loaded;
 }
@@ -171,6 +175,9 @@ async function renderOffline(
   const renderer = new Renderer(options);
   const { renders = new Map<string, Promise<OfflinePackage>>() } = options;
   const renderOnce = async (found: FoundPackage): Promise<OfflinePackage> => {
+    const { name, folder } = found;
+    if (options.only !== undefined && ![name, folder].includes(options.only.replace(/\/$/, "")))
+      return { name, folder, objects: [], hooks: [], problems: [] };
     const key = digestOf([found.folder, found.input, found.kind === "valid" && [found.descriptor, found.annotations]]);
     const rendered =
       renders.get(key) ??

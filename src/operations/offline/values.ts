@@ -21,7 +21,11 @@ export interface ValuesReport {
 /** A chart's values in the cluster's environment, including those from `valuesFrom`. Writes nothing. */
 export function values(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
   return withClient(settings, io, async (client, clusterName) => {
-    const { opened } = await openPrediction(passPorts(settings, io, client), passOptions(settings, io), io.signal);
+    const { opened } = await openPrediction(
+      passPorts(settings, io, client),
+      { ...passOptions(settings, io), only: text },
+      io.signal,
+    );
     const { parts, directory } = opened;
     const addon = requirePackage(text, directory);
     const shown = valuesOfAddon(parts, addon, true);
@@ -32,7 +36,7 @@ export function values(settings: Settings, text: string, io: OperationIo): Promi
 
 /** A chart's values, computed without a cluster. Values from `valuesFrom` are therefore missing. */
 export async function valuesOffline(settings: Settings, text: string, io: OperationIo): Promise<ValuesReport> {
-  const directory = await loadOffline(settings, io);
+  const directory = await loadOffline(settings, io, text);
   const addon = requirePackage(text, directory);
   const {
     found,

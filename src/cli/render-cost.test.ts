@@ -1,0 +1,128 @@
+// Which renders a command or the daemon makes, and which it waits for.
+import { execFileSync } from "node:child_process";
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { CONFIG_MAPS } from "../addons/index.ts";
+import { fieldOf } from "../object/index.ts";
+import {
+  chartOf,
+  configMap,
+  descriptor,
+  folderOf,
+  inFolder,
+  LACKS_PROGRAMS,
+  PROGRAMS,
+  writeFiles,
+} from "../render/packages.case.ts";
+import { clientOfServer, startServer } from "../setup/index.ts";
+import * as operations from "./operations.ts";
+import { runCli } from "./test-host.case.ts";
+
+const chart = (name: string, template = configMap(name)) =>
+  inFolder(name, { "keelson.yaml": descriptor({ chart: "chart" }, name, "default"), ...chartOf(template) });
+
+/** A cluster, and a Helm that notes each release that it renders, and then sleeps. */
+async function site(seconds = 0) {
+  const server = await startServer({});
+  const client = clientOfServer(server);
+  const script = `#!/bin/sh\nif [ "$1" = template ]; then echo "$2" >>"$0.log"; sleep ${seconds}; fi\nexec ${PROGRAMS.helm} "$@"\n`;
+  const [home, root] = [folderOf({ helm: script, "helm.log": "" }), folderOf()];
+  chmodSync(join(home, "helm"), 0o755);
+  const environment = {
+    ...{ HOME: home, PATH: process.env.PATH ?? "", KEELSON_HELM: join(home, "helm"), KEELSON_STATE_DIR: home },
+    ...{ ADMISSION_CONTROLS_PATH: join(home, "none"), ADDON_PATH: root, KUBECTL_OPTS: `--server=${server.url}` },
+    ...{ KEELSON_SETTLE: "0s", KEELSON_PRUNE_SETTLE: "0s", KEELSON_HTTP_ADDRESS: "off" },
+    ADDON_MANAGER_LEADER_ELECTION: "false",
+  };
+  const end = new AbortController();
+  const runs: Promise<unknown>[] = [];
+  onTestFinished(async () => {
+    end.abort();
+    await Promise.all(runs);
+    client.close();
+    await server.close();
+  });
+  return {
+    root,
+    client,
+    async run(...args: string[]) {
+      writeFileSync(join(home, "helm.log"), "");
+      const running = runCli(args, { operations, environment, signal: end.signal });
+      runs.push(running);
+      const ran = await running;
+      return { ...ran, rendered: [...new Set(readFileSync(join(home, "helm.log"), "utf8").match(/\S+/g))].sort() };
+    },
+  };
+}
+
+describe.skipIf(LACKS_PROGRAMS)("a command for one chart", () => {
+  it.each([["plan"], ["plan", "--offline"], ["values"], ["values", "--offline"]])(
+    "renders no other: %s %s",
+    async (...args) => {
+      const { root, run } = await site();
+      writeFiles(root, { ...chart("a"), ...chart("b") });
+
+      expect(await run(...args, root, "a")).toMatchObject({ code: args[0] === "plan" ? 1 : 0, rendered: ["a"] });
+    },
+  );
+
+  it("renders the others if one of them may take what it drops", async () => {
+    const { root, run } = await site();
+    writeFiles(root, { ...chart("a", configMap("a") + configMap("moves")), ...chart("b") });
+    await run("apply");
+    writeFiles(root, { ...chart("a"), ...chart("b", configMap("b") + configMap("moves")) });
+
+    const { out, rendered } = await run("plan", root, "a");
+
+    expect(rendered).toEqual(["a", "b"]);
+    expect(out).not.toContain("delete");
+  });
+
+  it("renders the others if one of them may supply its kind", async () => {
+    const { root, run } = await site();
+    const names = { kind: "Dial", plural: "dials" };
+    const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: { type: "object" } } }];
+    const crd = {
+      ...{
+        apiVersion: "apiextensions.k8s.io/v1",
+        kind: "CustomResourceDefinition",
+        metadata: { name: "dials.a.test" },
+      },
+      spec: { group: "a.test", scope: "Namespaced", names, versions },
+    };
+    writeFiles(root, {
+      ...chart("a", "{apiVersion: a.test/v1, kind: Dial, metadata: {name: x} }"),
+      ...chart("b", JSON.stringify(crd, null, 1)),
+    });
+
+    expect(await run("plan", root, "a")).toMatchObject({ code: 1, rendered: ["a", "b"] });
+  });
+});
+
+it.skipIf(LACKS_PROGRAMS)(
+  "applies a chart that each commit changes faster than it renders",
+  { timeout: 90_000 },
+  async () => {
+    const { root, run, client } = await site(2.5);
+    const git = (...args: string[]) =>
+      execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.test", ...args], { cwd: root });
+    let count = 0;
+    const commit = () => {
+      writeFiles(root, chart("a", configMap("a", String(++count))));
+      git("add", "--all");
+      git("commit", "--message=change");
+    };
+    git("init", "--initial-branch=main");
+    commit();
+    const commits = setInterval(commit, 700);
+    onTestFinished(() => clearInterval(commits));
+
+    void run("run", "--interval=1", `--addon-path=git+file://${root}?ref=main`);
+
+    const value = async () => fieldOf((await client.get(CONFIG_MAPS, { namespace: "default", name: "a" })).data, "v");
+    await vi.waitFor(value, { timeout: 40_000, interval: 250 });
+    clearInterval(commits);
+    await vi.waitFor(async () => expect(await value()).toBe(String(count)), { timeout: 40_000, interval: 250 });
+  },
+);
