@@ -92,8 +92,8 @@ const BUNDLED = [
 
 const TESTS = "[.](test|case)[.]ts$";
 
-/** These tests compare the internals of two folders: all prune rules with their page, and the state with its copy. */
-const INSIDERS = "/(prune/reference|cli/promises)[.]test[.]ts$";
+/** These tests compare the internals of folders: all prune rules with their page, the state with its copy, and each output. */
+const INSIDERS = "/(prune/reference|cli/promises|cli/reasons)[.]test[.]ts$";
 
 const layerRules = Object.entries(LAYERS).map(([folder, allowed]) => ({
   name: `layer-${folder.replaceAll("/", "-")}`,
