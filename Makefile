@@ -179,10 +179,10 @@ test-nodes: control-plane-where-possible node-where-possible ## failover between
 
 # Without Go, micromamba or a network namespace (exit code 3) the suite is skipped, and fails where CI is true.
 .PHONY: test-peers
-test-peers: build-program control-plane-where-possible test-programs ## the hand-over from the real Flux and Argo CD; builds Flux once, in 15 minutes
+test-peers: build-program control-plane-where-possible test-programs ## Keelson beside the real Flux, Argo CD and other controllers; builds Flux once, in 15 minutes
 	@mkdir -p $(RESULTS)
 	@tools/debian-packages "network namespaces" ip=iproute2 || [ $$? -eq 3 ]
-	@code=0; { tools/peers/isolated true && tools/peers/programs argo && tools/peers/programs flux; } >/dev/null || code=$$?; \
+	@code=0; { tools/peers/isolated true && tools/peers/programs argo && tools/peers/programs rotator && tools/peers/programs flux; } >/dev/null || code=$$?; \
 	case $$code in \
 	  0) KEELSON_NIGHTLY=1 tools/peers/isolated node tools/run-suite.mjs --project peers $(call REPORTERS,peers) ;; \
 	  3) echo "skipped: test-peers"; [ "$$CI" != true ] ;; \

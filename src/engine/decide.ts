@@ -1,5 +1,7 @@
 import type { ReadinessKind } from "../readiness/index.ts";
 import type { DesiredObject } from "./desired.ts";
+import { autoscaledCount, isUntracked, type Scaling } from "./filled/replicas.ts";
+import { withScaleDrift } from "./filled/scale-drift.ts";
 import type { JobBackoff } from "./live/finished-jobs.ts";
 import { type Baseline, equalsBaseline, type LiveRecord } from "./live/record.ts";
 import type { Decision, Reason } from "./step.ts";
@@ -16,6 +18,8 @@ export interface ObjectFacts {
   /** The object is a Job that must not run again: it succeeded, and is now gone or terminating. See `FinishedJobs`. */
   readonly isDone: boolean;
   readonly jobBackoff?: JobBackoff | undefined;
+  /** The autoscalers of a workload that has been scaled; undefined while they are being read. */
+  readonly scaling?: Scaling | undefined;
   /** It is known whether the object exists, either from a watch or from a direct read. */
   readonly isKnown: boolean;
   /** The time at which the object's pause ends (wall clock, milliseconds); undefined if it is not paused. */
@@ -104,8 +108,22 @@ function decideReconcile(desired: DesiredObject, live: LiveRecord, facts: Object
   // leader has already applied the new manifest. Ignore the baseline in that case.
   const isSuperseded = facts.baseline?.digest !== desired.digest && live.applied === desired.digest;
   const baseline = isSuperseded ? undefined : facts.baseline;
-  if (isConverged(desired, live, baseline, facts.isVerified)) return CONVERGED;
-  return { kind: "step", step: { kind: "apply", key, desired, live, reason: applyReason(desired, live, baseline) } };
+  const { scaling } = facts;
+  const { scale } = live;
+  if (scale !== undefined && scaling === undefined) return UNKNOWN;
+  const apply = (record: LiveRecord, reason: Reason): Decision => ({
+    kind: "step",
+    step: { kind: "apply", key, desired, live: record, reason, ...(scaling && { scaling }) },
+  });
+  const count = scale && scaling && autoscaledCount(scale, scaling);
+  const isScaleKept = scale === undefined || count === scale.count;
+  if (!isScaleKept && live.comparedWith === desired.digest) {
+    const drifted = withScaleDrift(live, scale, count ?? scale.declared);
+    return apply(drifted, applyReason(desired, drifted, baseline));
+  }
+  if (!isScaleKept || !isConverged(desired, live, baseline, facts.isVerified))
+    return apply(live, applyReason(desired, live, baseline));
+  return scale !== undefined && isUntracked(scale) ? apply(live, { kind: "unverified" }) : CONVERGED;
 }
 
 /**
@@ -119,8 +137,7 @@ function isConverged(
   isVerified = false,
 ): boolean {
   if (baseline === undefined) return (live.holdsDesired || isVerified) && live.applied === desired.digest;
-  const isSame = live.hasYielded === true || equalsBaseline(live, baseline);
-  return baseline.digest === desired.digest && isSame && live.isTrackingReliable;
+  return baseline.digest === desired.digest && equalsBaseline(live, baseline) && live.isTrackingReliable;
 }
 
 function applyReason(desired: DesiredObject, live: LiveRecord, baseline: Baseline | undefined): Reason {

@@ -13,9 +13,12 @@ import {
 } from "../object/index.ts";
 import { withDenials } from "./denied-directions.ts";
 import type { DesiredObject } from "./desired.ts";
+import { withNote } from "./filled/applied-note.ts";
+import { type Filled, findFilled, isFillable, type Pair } from "./filled/find.ts";
+import { keepingFilled } from "./filled/keep.ts";
+import { declaredCount, filledCount, notedCount, scaleOf } from "./filled/replicas.ts";
 import { withHelmMarks } from "./helm-marks.ts";
 import type { SetIdentity } from "./set.ts";
-import { withoutYieldedFields, withRolloutHash } from "./yielded-fields.ts";
 
 /**
  * Builds the object to send from its manifest. Sets or drops the namespace, adds the set's labels and, in Reconcile mode,
@@ -28,7 +31,7 @@ export function desiredTree(desired: DesiredObject, identity: SetIdentity, isAdo
   const placed = desired.ref.namespace === "" ? metadata : { ...metadata, namespace: desired.ref.namespace };
   const marked =
     desired.mode === "Reconcile" ? { ...placed, annotations: annotationsWith(placed, desired, isAdopted) } : placed;
-  const tree = { ...object, metadata: marked } as KubeObject;
+  const tree = withNote({ ...object, metadata: marked } as KubeObject, { replicas: notedCount(object), kept: [] });
   return identity.decorate === undefined ? tree : (identity.decorate(tree) as KubeObject);
 }
 
@@ -42,23 +45,47 @@ export function initialTree(desired: DesiredObject, identity: SetIdentity): Kube
   return desiredTree({ ...desired, manifest: { ...desired.manifest, body: initial } }, identity);
 }
 
+/** The options of {@link treeOnto}. `count` is the result of `countToKeep`. */
+interface Onto {
+  readonly identity: SetIdentity;
+  readonly isAdopted: boolean;
+  readonly count?: number | undefined;
+}
+
 /**
- * Builds the object to apply over `live`. It differs from {@link desiredTree} in three ways. First, fields listed in
- * `keelson.dev/ignore-fields` get their live values if the apply would otherwise erase them. Second, a package's object
- * omits the fields that Keelson leaves to other managers, such as autoscaled replicas. Those fields are applied again when
- * the manifest changes. Third, a Service keeps the selector key of Argo Rollouts.
+ * Builds the object to apply over `live`. Unlike {@link desiredTree}, it keeps the values that other controllers have filled
+ * in, and those of the fields in `keelson.dev/ignore-fields`.
  */
-export function treeOnto(
+export function treeOnto(live: KubeObject, desired: DesiredObject, { identity, isAdopted, count }: Onto): KubeObject {
+  const tree = desiredTree(ignoresFields(desired) ? withLiveValues(desired, live) : desired, identity, isAdopted);
+  return keepingFilled(tree, live, filledIn(tree, { live, desired, identity }, count));
+}
+
+/** Builds the object that replaces `live`, with the values that other controllers have filled in. */
+export function treeInsteadOf(
   live: KubeObject,
   desired: DesiredObject,
-  { identity, isAdopted }: { readonly identity: SetIdentity; readonly isAdopted: boolean },
+  { identity, isAdopted, count }: Onto,
 ): KubeObject {
-  const declared = desiredTree(ignoresFields(desired) ? withLiveValues(desired, live) : desired, identity, isAdopted);
-  const tree = withRolloutHash(declared, live, identity.manager);
-  const isUpgrade = live.metadata.annotations?.[APPLIED_ANNOTATION]?.startsWith(desired.digest) === false;
-  return desired.manifest.package === undefined || isUpgrade
-    ? tree
-    : withoutYieldedFields(tree, live, identity.manager);
+  const tree = initialTree(desired, identity) ?? desiredTree(desired, identity, isAdopted);
+  const filled = filledIn(tree, { live, desired, identity }, count);
+  return keepingFilled(
+    tree,
+    live,
+    filled.map((each) => ({ ...each, isLeft: false })),
+  );
+}
+
+function filledIn(tree: KubeObject, pair: Pair, count: number | undefined): readonly Filled[] {
+  const filled = findFilled(tree, pair);
+  const scale = count === undefined ? undefined : scaleOf(pair);
+  if (count === undefined || scale === undefined || count === scale.declared) return filled;
+  return [...filled, filledCount(scale, count)];
+}
+
+/** Whether another controller can fill a field of this manifest. */
+export function hasFillableFields({ manifest }: DesiredObject): boolean {
+  return isFillable(manifest) || declaredCount(manifest) !== undefined;
 }
 
 function withLiveValues(desired: DesiredObject, live: KubeObject): DesiredObject {

@@ -5,6 +5,7 @@ import type { OwnWrite } from "../webhooks/index.ts";
 import type { Change } from "./change-set.ts";
 import type { DesiredInput, DesiredSet, SetRemark } from "./desired.ts";
 import type { Failure } from "./failures.ts";
+import type { SavedCount } from "./filled/autoscalers.ts";
 import type { FinishedJob } from "./live/finished-jobs.ts";
 import type { PruneScope } from "./live/scope.ts";
 import type { ManagerConflict } from "./manager-conflicts.ts";
@@ -63,6 +64,8 @@ export interface EngineState {
   readonly passedOver?: readonly string[];
   /** @internal The webhook configurations that were installed. Omitted if there are none. */
   readonly webhooks?: readonly InstalledWebhook[];
+  /** @internal The last counts of autoscaled workloads. Omitted if there are none. */
+  readonly counts?: readonly SavedCount[];
 }
 
 /** A webhook configuration that was in place. If it is missing later, it was lifted rather than never installed. */

@@ -12,7 +12,6 @@ import type { EngineOptions, EngineState, EngineStatus } from "./engine-types.ts
 import type { InitialSearch } from "./initial-search.ts";
 import type { LiftedWebhooks } from "./lifted-webhooks.ts";
 import { watchApis } from "./live/discovery-watch.ts";
-import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
 import type { Lookups } from "./live/lookups.ts";
 import type { Reachability } from "./live/reachability.ts";
@@ -23,14 +22,14 @@ import type { Watches } from "./live/watches.ts";
 import { type EngineMetrics, engineMetrics } from "./metric-values.ts";
 import { type ObjectStatus, statusOfObject } from "./object-status.ts";
 import type { ObjectRow, Objects } from "./objects.ts";
-import { createParts } from "./parts.ts";
+import { createParts, type EngineParts } from "./parts.ts";
 import { type Plan, planOf } from "./plan.ts";
 import type { PausedUntil } from "./prune/facts.ts";
 import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { RemovedJobs } from "./removed-jobs.ts";
 import { restoreState, savedState } from "./saved-state.ts";
 import type { Scheduler } from "./scheduler.ts";
-import { engineStatus } from "./status.ts";
+import { engineStatus, fieldWarnings } from "./status.ts";
 import { refuseUnknownHolds } from "./unknown-holds.ts";
 import type { Worker } from "./worker.ts";
 
@@ -47,7 +46,7 @@ export class Engine {
   readonly #cluster: Cluster;
   readonly #options: EngineOptions;
   readonly #objects: Objects;
-  readonly #jobs: FinishedJobs;
+  readonly #parts: EngineParts;
   readonly #watches: Watches;
   readonly #lookups: Lookups;
   readonly #judge: RemovalJudge;
@@ -83,13 +82,14 @@ export class Engine {
       whenIdle: () => this.whenIdle(),
       scope: () => this.#scope,
       signal: () => this.#signal,
+      isWatching: () => this.#mode === "watch",
       onReachable: (isReachable, error) => this.#onReachable(isReachable, error),
       onChange: (change) => this.#onChange(change),
     });
     this.#kinds = parts.kinds;
     this.#queue = parts.queue;
     this.#objects = parts.objects;
-    this.#jobs = parts.jobs;
+    this.#parts = parts;
     this.#watches = parts.watches;
     this.#lookups = parts.lookups;
     this.#judge = parts.judge;
@@ -213,6 +213,7 @@ export class Engine {
     this.#isListed = true;
     this.#judge.endInitialSearch(found);
     await this.#lookups.run(signal);
+    await this.#parts.autoscalers.whenRead();
     await this.checkRemovals(signal);
   }
 
@@ -245,7 +246,8 @@ export class Engine {
   }
 
   /** Resolves when no desired set is being activated, and no step is ready or running. Objects in back-off are ignored. */
-  whenIdle(): Promise<void> {
+  async whenIdle(): Promise<void> {
+    await this.#parts.autoscalers.whenRead();
     return this.#declarations.whenIdle(this.#queue);
   }
 
@@ -285,6 +287,11 @@ export class Engine {
     return this.#judge.isPaused(addon);
   }
 
+  /** What other controllers do to objects that are otherwise in sync, by add-on. Iterates over all objects. */
+  warnings(): readonly (readonly [addon: string, message: string])[] {
+    return fieldWarnings(this.#objects, this.#parts.autoscalers);
+  }
+
   /** The status of one object. */
   statusOfObject(key: string): ObjectStatus {
     const row = this.#objects.get(key);
@@ -299,23 +306,13 @@ export class Engine {
 
   /** Restores the previous leader's state, so that held prunes stay held after a failover. */
   remember(state: EngineState): void {
-    restoreState(state, { judge: this.#judge, objects: this.#objects, kinds: this.#kinds, lifted: this.#lifted });
+    restoreState(state, this.#parts);
   }
 
   /** The state that must survive a restart. */
   state(): EngineState {
     if (this.#isDeclared) this.#removedJobs.forget(this.#mode === "watch" ? this.#signal : undefined);
-    return savedState(
-      {
-        judge: this.#judge,
-        objects: this.#objects,
-        kinds: this.#kinds,
-        jobs: this.#jobs,
-        watches: this.#watches,
-        lifted: this.#lifted,
-      },
-      { isSynced: this.#isSynced, isSearched: this.#search.isDone },
-    );
+    return savedState(this.#parts, { isSynced: this.#isSynced, isSearched: this.#search.isDone });
   }
 
   /** The state for health probes, without iterating over objects. */
@@ -363,7 +360,7 @@ export class Engine {
     this.#options.listener.onStatus();
     // Do not await the lookups in watch mode, so that a hanging lookup cannot delay the next desired set.
     if (this.#mode === "watch") this.#lookups.run(signal).catch(() => {});
-    else if (this.#isListed) await this.#lookups.run(signal);
+    else if (this.#isListed) await this.#lookups.run(signal).then(() => this.#parts.autoscalers.whenRead());
   }
 
   get #isSynced(): boolean {

@@ -98,5 +98,5 @@ export function mustWait(
 
 function stateOf(live: LiveRecord | undefined): string {
   if (live === undefined) return "absent";
-  return `${live.uid} ${live.setHash} ${live.valueHash} ${live.terminating !== undefined}`;
+  return `${live.uid} ${live.setHash} ${live.valueHash} ${live.scale?.count} ${live.terminating !== undefined}`;
 }

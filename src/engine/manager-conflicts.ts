@@ -16,6 +16,8 @@ export type Contested =
 /** A field manager conflict over an object. */
 export interface ManagerConflict {
   readonly over: Contested;
+  /** The other fields that the same repair reverted for the same reason. Omitted if there are none. */
+  readonly alsoOver?: readonly string[];
   /** How many times in a row Keelson has reverted the same manager's change to the same field. */
   readonly count: number;
   /** The delay before the next repair in milliseconds; 0 until the count reaches the threshold. */
@@ -68,6 +70,7 @@ export function noteRepair(before: RepairHistory | undefined, repaired: Repaired
   // Carry over the count of deletions, so that a field repair between two deletions does not reset it.
   const deletions = before?.rounds.get(idOf(OBJECT));
   if (deletions !== undefined) rounds.set(idOf(OBJECT), deletions);
+  const repeated: (Contested & { readonly kind: "field" })[] = [];
   let worst: ManagerConflict = { over: NOBODY, count: 0, delayMs: 0 };
   for (const over of repaired === "object" ? [OBJECT] : contested(repaired)) {
     const round = before?.rounds.get(idOf(over));
@@ -75,7 +78,11 @@ export function noteRepair(before: RepairHistory | undefined, repaired: Repaired
     const delayMs = delayOf(count, over.kind === "field" && over.manager === UNKNOWN ? NOISY_AFTER : CONFLICT_AFTER);
     rounds.set(idOf(over), { count, resumes: now + delayMs });
     if (count > worst.count) worst = { over, count, delayMs };
+    if (count > 1 && over.kind === "field") repeated.push(over);
   }
+  const { over } = worst;
+  const others = repeated.filter((each) => each !== over && over.kind === "field" && each.manager === over.manager);
+  if (others.length > 0) worst = { ...worst, alsoOver: others.map(({ path }) => path) };
   return { rounds, worst, truce: now + worst.delayMs };
 }
 

@@ -5,6 +5,7 @@ import { equalJson, type SecretMask } from "../object/index.ts";
 import { decide, isLeavingJob, type ObjectFacts, staysEnsured } from "./decide.ts";
 import { type DesiredObject, type DesiredSet, NOTHING_DESIRED } from "./desired.ts";
 import type { NotedFailure } from "./failures.ts";
+import type { Autoscalers } from "./filled/autoscalers.ts";
 import type { FinishedJob, FinishedJobs } from "./live/finished-jobs.ts";
 import { type Baseline, baselineOf, type LiveRecord } from "./live/record.ts";
 import type { RepairHistory } from "./manager-conflicts.ts";
@@ -43,6 +44,7 @@ export interface ObjectsPorts {
   /** See `EngineOptions.onManagerMarks`. */
   readonly onManagerMarks?: (() => void) | undefined;
   readonly jobs: FinishedJobs;
+  readonly autoscalers?: Pick<Autoscalers, "follow">;
   /** Called when a Job has failed. See `EngineListener.onJobFailed`. */
   readonly onJobFailed?: (key: string, detail: string) => void;
 }
@@ -146,6 +148,8 @@ export class Objects {
       before?.readiness !== live.readiness ||
       before?.unready !== live.unready ||
       before?.inferred !== live.inferred ||
+      before?.scale?.count !== live.scale?.count ||
+      before?.installers?.join() !== live.installers?.join() ||
       before?.pods?.generation !== live.pods?.generation ||
       before?.pods?.outdated !== live.pods?.outdated;
     if (isKnown && hasNews) this.#ports.onStatus();
@@ -318,6 +322,7 @@ export class Objects {
             digest: desired.digest,
           });
     row.isVerified = live?.fingerprint !== undefined && this.#verified.has(live.fingerprint);
+    row.scaling = this.#ports.autoscalers?.follow(row);
     row.decision = decide(row);
     const { kind } = row.decision;
     // Rerun the prune rules if this row is a prune candidate, or if its uid changed. Uids matter because two API groups can
@@ -332,7 +337,7 @@ export class Objects {
       desired?.mode === "Reconcile" &&
       live !== undefined &&
       !staysEnsured(desired, live) &&
-      (row.baseline?.digest !== desired.digest || live.hasYielded)
+      row.baseline?.digest !== desired.digest
     )
       row.baseline = baselineOf(live, desired.digest);
     if (kind === "step" || kind === "candidate") this.#ports.queue.add(row.key);
@@ -359,6 +364,7 @@ export class Objects {
 
   #remove(row: Changing): void {
     this.setFailure(row.key, undefined);
+    this.#ports.autoscalers?.follow(row);
     if (this.#candidates.has(row)) this.#ports.onStatus();
     for (const rows of [this.#open, this.#candidates, this.#contested]) rows.delete(row);
     this.#rows.delete(row.key);
@@ -374,6 +380,7 @@ const BLANK: ObjectRow = {
   isDone: false,
   isVerified: false,
   jobBackoff: undefined,
+  scaling: undefined,
   isKnown: false,
   pausedUntil: undefined,
   source: "",

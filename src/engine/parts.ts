@@ -3,6 +3,7 @@ import type { KeelsonError } from "../errors/index.ts";
 import type { Change } from "./change-set.ts";
 import type { Cluster } from "./cluster.ts";
 import type { EngineOptions, EngineState } from "./engine-types.ts";
+import { Autoscalers } from "./filled/autoscalers.ts";
 import { InitialSearch } from "./initial-search.ts";
 import { LiftedWebhooks } from "./lifted-webhooks.ts";
 import { FinishedJobs } from "./live/finished-jobs.ts";
@@ -20,7 +21,7 @@ import { Scheduler } from "./scheduler.ts";
 import { Worker } from "./worker.ts";
 
 /** The components of one engine. */
-interface EngineParts {
+export interface EngineParts {
   readonly kinds: KnownKinds;
   readonly queue: WorkQueue;
   readonly objects: Objects;
@@ -34,6 +35,7 @@ interface EngineParts {
   readonly worker: Worker;
   readonly unserved: UnservedKinds;
   readonly lifted: LiftedWebhooks;
+  readonly autoscalers: Autoscalers;
 }
 
 /** The callbacks that the engine's components use to call the engine. */
@@ -43,6 +45,7 @@ interface EnginePorts {
   readonly whenIdle: () => Promise<void>;
   readonly scope: () => Scope;
   readonly signal: () => AbortSignal | undefined;
+  readonly isWatching: () => boolean;
   readonly onReachable: (isReachable: boolean, error: KeelsonError | undefined) => void;
   readonly onChange: (change: Change) => void;
 }
@@ -66,9 +69,16 @@ export function createParts(
   });
   const scheduled = { add: (key: string, at?: number) => scheduler.queue(key, at) };
   const jobs = new FinishedJobs(clock, state?.finished);
-  const objects = new Objects({
+  const onRead = (key: string): void => {
+    objects.reconsider(key);
+    listener.onStatus();
+  };
+  const autoscalers = new Autoscalers(cluster, { ...engine, onRead });
+  autoscalers.remember(state?.counts);
+  const objects: Objects = new Objects({
     queue: scheduled,
     jobs,
+    autoscalers,
     onStatus: () => listener.onStatus(),
     onManagerMarks: options.onManagerMarks,
     onJobFailed: (key, detail) => listener.onJobFailed?.(key, detail),
@@ -131,5 +141,5 @@ export function createParts(
     onServed: () => engine.redeclare(),
   });
   const live = { kinds, objects, jobs, watches, lookups, search, reachability, unserved };
-  return { ...live, queue, judge, scheduler, worker, lifted };
+  return { ...live, queue, judge, scheduler, worker, lifted, autoscalers };
 }

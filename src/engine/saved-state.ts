@@ -1,5 +1,6 @@
 import { groupKindKey, parseRefKey } from "../object/index.ts";
 import type { EngineState } from "./engine-types.ts";
+import type { Autoscalers } from "./filled/autoscalers.ts";
 import type { LiftedWebhooks } from "./lifted-webhooks.ts";
 import type { FinishedJobs } from "./live/finished-jobs.ts";
 import type { KnownKinds } from "./live/known-kinds.ts";
@@ -13,10 +14,12 @@ interface StatefulParts {
   readonly objects: Objects;
   readonly kinds: KnownKinds;
   readonly lifted: LiftedWebhooks;
+  readonly autoscalers: Autoscalers;
 }
 
 /** Restores the previous leader's state into the engine's components. */
-export function restoreState(state: EngineState, { judge, objects, kinds, lifted }: StatefulParts): void {
+export function restoreState(state: EngineState, { judge, objects, kinds, lifted, autoscalers }: StatefulParts): void {
+  autoscalers.remember(state.counts);
   lifted.remember(state.webhooks);
   judge.remember(state);
   objects.remember(state.finished ?? []);
@@ -36,6 +39,7 @@ export function savedState(
   for (const { key } of missing.missing) kinds.add(groupKindKey(parseRefKey(key)));
   const verified = objects.verified(isSynced);
   const webhooks = parts.lifted.state(isSynced);
+  const counts = parts.autoscalers.state((key) => !isSynced || objects.desired.objects.has(key));
   const state = {
     missing,
     kinds: [...kinds].sort(),
@@ -43,6 +47,7 @@ export function savedState(
     finished: jobs.state((key) => objects.desired.objects.has(key)),
     ...(verified.length > 0 && { verified }),
     ...(webhooks.length > 0 && { webhooks }),
+    ...(counts.length > 0 && { counts }),
   };
   return isSearched ? { ...state, isSearched } : state;
 }

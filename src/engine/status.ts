@@ -1,6 +1,9 @@
 import type { KeelsonError } from "../errors/index.ts";
+import { addonOf } from "../manifest/index.ts";
+import { describeRef } from "../object/index.ts";
 import type { EngineStatus } from "./engine-types.ts";
 import type { Failure } from "./failures.ts";
+import type { Autoscalers } from "./filled/autoscalers.ts";
 import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { Objects } from "./objects.ts";
 import type { Plan } from "./plan.ts";
@@ -42,4 +45,14 @@ export function engineStatus(
     remarks: objects.desired.remarks,
     unavailable,
   };
+}
+
+/** The warnings about returning installers, and about autoscalers that cannot be read, each with its add-on. */
+export function fieldWarnings(objects: Objects, autoscalers: Autoscalers): readonly (readonly [string, string])[] {
+  const found = [...autoscalers.warnings()];
+  for (const { key, live } of objects.all) for (const text of live?.installers ?? []) found.push([key, text]);
+  return found.sort().flatMap(([key, text]) => {
+    const desired = objects.get(key)?.desired;
+    return desired === undefined ? [] : [[addonOf(desired.manifest), `${describeRef(desired.ref)}: ${text}`] as const];
+  });
 }

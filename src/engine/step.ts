@@ -1,5 +1,6 @@
 import { type DriftedField, type FieldOwner, holdsData, listSome, type ObjectRef } from "../object/index.ts";
 import type { DesiredObject } from "./desired.ts";
+import type { Scaling } from "./filled/replicas.ts";
 import type { LiveRecord } from "./live/record.ts";
 import { type Finding, isBrief, isHolding } from "./prune/finding.ts";
 import { HIDDEN } from "./reported-drift.ts";
@@ -37,6 +38,8 @@ export interface ApplyStep {
   readonly desired: DesiredObject;
   readonly live: LiveRecord;
   readonly reason: Reason;
+  /** The autoscalers of a workload that has been scaled. */
+  readonly scaling?: Scaling;
   /** If set, the apply fails with `Conflict` if the object's resourceVersion has changed since the step was planned. */
   readonly isBound?: true;
 }

@@ -108,6 +108,11 @@ export function withoutIgnoredFields(object: JsonObject, paths: readonly Path[])
   return paths.reduce((rest, path) => inObject(rest, path, undefined), object);
 }
 
+/** A live object without the fields that its own annotations ignore. */
+export function withoutIgnored(live: KubeObject): KubeObject {
+  return withoutIgnoredFields(live, ignoredFieldsOf(live).paths) as KubeObject;
+}
+
 /**
  * Returns the manifest to apply to `live`, with the ignored fields removed. There are three exceptions:
  * - The fields of `keelson.dev/ignore-drift` stay if one of them was edited since the last apply.

@@ -11,9 +11,10 @@
  */
 
 export { describeArgoHook, describeHooksOutsideSync, isHookOutsideSync } from "./argo-hooks.ts";
+export { type ControllerField, controllerFieldsOf, isBlank, isKubectl, namesOf } from "./controller-fields.ts";
 export { flatten } from "./flatten.ts";
 export { byIdentity, type Identified, type Identity, identityOf, missingFrom } from "./identity.ts";
-export { withLiveIgnoredFields } from "./ignored-fields.ts";
+export { withLiveIgnoredFields, withoutIgnored } from "./ignored-fields.ts";
 export { imagesOf, versionOfObjects } from "./images.ts";
 export { Interner } from "./interner.ts";
 export { isBuiltIn } from "./keyed-lists.ts";

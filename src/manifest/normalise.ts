@@ -47,7 +47,6 @@ export interface Normalised {
  * - Placeholders for values that a controller fills in are dropped ({@link withoutPlaceholders}).
  * - A Secret's stringData is merged into data and takes precedence. Applying stringData would leave removed keys in the
  *   cluster (kubernetes#108008).
- * - `rules` is dropped if `aggregationRule` is set, because each forced apply would remove the aggregated rules.
  * - If list items have the same key, only the last is kept ({@link withoutDuplicateKeys}). It is an error if that
  *   changes the object's meaning.
  * - Empty lists and maps are dropped only if they make the server write on every apply ({@link stripEmptyContainers}).
@@ -57,7 +56,7 @@ export function normalise(input: JsonObject): Normalised {
   const findings: Finding[] = [];
   let object = withoutNulls(stripServerFields(input, findings));
   object = withData(withDataPaths(object));
-  object = withoutPlaceholders(withoutAggregatedRules(object));
+  object = withoutPlaceholders(object);
   const { object: listed, duplicates } = withoutDuplicateKeys(object);
   const unique = withIgnoredDigest(listed);
   for (const { path, keys } of duplicates) {
@@ -179,8 +178,3 @@ function withData(object: JsonObject): JsonObject {
 }
 
 const base64 = (text: string): string => Buffer.from(text, "utf8").toString("base64");
-
-function withoutAggregatedRules(object: JsonObject): JsonObject {
-  const isRole = object.kind === "ClusterRole" && String(object.apiVersion).startsWith("rbac.authorization.k8s.io/");
-  return isRole && object.aggregationRule !== undefined ? without(object, ["rules"]) : object;
-}

@@ -6,7 +6,6 @@ import {
   clusterObject,
   configMap,
   crd,
-  deployment,
   file,
   object,
   pathOf,
@@ -83,28 +82,6 @@ describeWithControlPlane(
 
       daemon.write("gate/release.yaml", file(webhook("gate", 6)));
       expect(await having(6)).toBe("Ignore");
-    });
-
-    it("keep the replicas of an autoscaler without a request, unlike a user's and those of a plain file", async () => {
-      const [scaled, plain] = [deployment("hpa-package"), reconciled(deployment("hpa-plain"))];
-      const scale = (of: KubeObject, replicas: number, manager: string) =>
-        admin.patch(`${pathOf(of)}/scale`, { spec: { replicas } }, { manager });
-      const reverted = (of: KubeObject) => eventually("it is reverted", async () => (await live(of)).spec.replicas < 2);
-      const daemon = await startDaemon(plane(), {
-        set: "hpa",
-        files: { ...packaged("hpa", scaled), "a.yaml": file(plain) },
-      });
-      await daemon.converged();
-      const before = await applies("hpa-package");
-
-      await scale(scaled, 2, "kube-controller-manager");
-      await scale(plain, 2, "kube-controller-manager");
-      await reverted(plain);
-
-      expect((await live(scaled)).spec.replicas).toBe(2);
-      expect(await applies("hpa-package")).toBe(before);
-      await scale(scaled, 3, "kubectl");
-      await reverted(scaled);
     });
 
     it.each(["package", "plain"])("keep the selector key of Argo Rollouts, as in a %s Service", async (set) => {

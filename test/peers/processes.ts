@@ -79,7 +79,7 @@ async function isListening(port: number): Promise<boolean> {
 }
 
 /** The folder with a peer's programs. @throws FixtureError if they are not installed */
-export function findPrograms(peer: "flux" | "argo"): string {
+export function findPrograms(peer: "flux" | "argo" | "rotator"): string {
   const tool = join(repositoryRoot, "tools/peers/programs");
   const { status, stdout, stderr } = spawnSync(tool, [peer, "--where"], { encoding: "utf8" });
   if (status !== 0) throw new FixtureError(`${stderr.trim()}: run tools/peers/programs ${peer}`);

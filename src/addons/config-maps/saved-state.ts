@@ -68,6 +68,7 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   webhooks: v.exactOptional(
     v.array(v.object({ key: v.string(), backends: TEXTS, retry: v.exactOptional(v.number()) })),
   ),
+  counts: v.exactOptional(v.array(v.object({ key: v.string(), uid: v.string(), count: INTEGER, declared: INTEGER }))),
   isSearched: FLAG,
   spentConfirmation: v.optional(v.number()),
   missing: v.object({

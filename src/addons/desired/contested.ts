@@ -1,43 +1,5 @@
-import type { ManagerConflict } from "../../engine/index.ts";
-import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
-import { fieldOf, isJsonObject, parseJson } from "../../object/index.ts";
-
-/** A field that a manifest sets although another controller manages it. */
-export interface ContestedField {
-  readonly manifest: ManifestObject;
-  readonly message: string;
-}
-
-const AUTOSCALED: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "ReplicaSet"]);
-
-/**
- * Finds fields that would cause a permanent field manager conflict: the `replicas` of a workload that a
- * HorizontalPodAutoscaler in the same directory scales.
- */
-export function conflictingFields(snapshot: Pick<ManifestSnapshot, "objects">): readonly ContestedField[] {
-  const scaled = new Map<string, string>();
-  for (const manifest of snapshot.objects) {
-    if (manifest.kind !== "HorizontalPodAutoscaler") continue;
-    const target = fieldOf(fieldOf(parseJson(manifest.body), "spec"), "scaleTargetRef");
-    const { kind, name } = isJsonObject(target) ? target : {};
-    if (typeof kind === "string" && typeof name === "string")
-      scaled.set(`${kind}/${manifest.namespace ?? ""}/${name}`, manifest.name);
-  }
-  const contested: ContestedField[] = [];
-  for (const manifest of snapshot.objects) {
-    const message = scaledMessage(manifest, scaled);
-    if (message !== undefined) contested.push({ manifest, message });
-  }
-  return contested;
-}
-
-function scaledMessage(manifest: ManifestObject, scaled: ReadonlyMap<string, string>): string | undefined {
-  const { kind, name, namespace = "" } = manifest;
-  const autoscaler = AUTOSCALED.has(kind) ? scaled.get(`${kind}/${namespace}/${name}`) : undefined;
-  if (autoscaler === undefined) return undefined;
-  if (fieldOf(fieldOf(parseJson(manifest.body), "spec"), "replicas") === undefined) return undefined;
-  return `HorizontalPodAutoscaler ${autoscaler} scales it: leave spec.replicas out of the manifest, or each keeps reverting the other's value`;
-}
+import type { DesiredObject, ManagerConflict } from "../../engine/index.ts";
+import { IGNORE_FIELDS_ANNOTATION, type JsonObject } from "../../object/index.ts";
 
 /**
  * Returns advice if `manager` is a known controller that will keep setting this field, such as an autoscaler. Returns
@@ -52,11 +14,32 @@ export function adviceForKnownManager(path: string, manager: string, subresource
   return undefined;
 }
 
+/** The contested fields. There are none if only managedFields change. */
+function pathsOf({ over, alsoOver = [] }: ManagerConflict): readonly string[] {
+  return over.kind === "field" ? [over.path, ...alsoOver].filter((path) => !path.endsWith("managedFields")) : [];
+}
+
 /** Advice on how to end a field manager conflict. */
-export function adviceOn(over: ManagerConflict["over"]): string {
+export function adviceOn(conflict: ManagerConflict): string {
+  const { over } = conflict;
   if (over.kind === "object")
     return "remove it from the directory, or find the client in the API server's audit log (a token Secret is deleted if its ServiceAccount is missing)";
   const { path, manager, subresource } = over;
-  const known = adviceForKnownManager(path, manager, subresource);
-  return known ?? `leave ${path} out of the manifest, or stop ${manager} from setting it`;
+  const paths = pathsOf(conflict);
+  if (paths.length === 0) return "find the client in the API server's audit log, and stop it";
+  const first = adviceForKnownManager(path, manager, subresource) ?? `stop ${manager} from setting it`;
+  return `${first}, or add ${IGNORE_FIELDS_ANNOTATION}: ${paths.join(", ")}`;
+}
+
+/** The override that leaves the contested fields to the other manager. It repeats those that are ignored already. */
+export function overrideFor(
+  conflict: ManagerConflict,
+  { ref, apiVersion, manifest }: DesiredObject,
+): JsonObject | undefined {
+  const paths = pathsOf(conflict);
+  if (paths.length === 0) return undefined;
+  const ignored = [manifest.annotations[IGNORE_FIELDS_ANNOTATION] || [], paths].flat().join(", ");
+  const { kind, name, namespace } = ref;
+  const annotations = { [IGNORE_FIELDS_ANNOTATION]: ignored };
+  return { apiVersion, kind, metadata: { name, ...(namespace !== "" && { namespace }), annotations } };
 }

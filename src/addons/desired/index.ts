@@ -7,7 +7,7 @@
  * Within `addons`, it may import only `config-maps` and `overrides`.
  */
 
-export { adviceOn, conflictingFields } from "./contested.ts";
+export { adviceOn } from "./contested.ts";
 export { environmentConflict, environmentError, isInUse } from "./environment-rules.ts";
 export {
   type DesiredAddons,

@@ -68,7 +68,11 @@ export function loopStatus(
     recordOf: (addon, of) => ({ ...versionReport(cycle, addon, of), ...errorDigestOf(cycle, addon) }),
     dependencies: health.dependencies,
     upgrades: health.upgrades,
-    warnings: [...health.warnings, ...parts.packages.managers.current],
+    warnings: [
+      ...health.warnings,
+      ...parts.packages.managers.current,
+      ...(context.isUrgentOnly ? [] : engine.warnings()),
+    ],
     suspended: control.suspended && pinReport(control.suspended),
     now: clock.now(),
     revision: newestRevision(cycle),

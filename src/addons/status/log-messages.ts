@@ -2,7 +2,6 @@
 import { describePause, describeReason, refOfStep, type Step, UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
 import type { ChangeReport } from "../../log/index.ts";
 import { describeRef } from "../../object/index.ts";
-import { conflictingFields } from "../desired/contested.ts";
 import { type DesiredAddons, UNLABELLED_ADVICE } from "../desired/labels.ts";
 import type { AddonSnapshot } from "../desired/pipeline.ts";
 
@@ -54,11 +53,6 @@ export function* sourceMessages({ snapshot, addons, packages }: AddonSnapshot): 
         place,
       };
     }
-  }
-  for (const { manifest, message } of conflictingFields(snapshot)) {
-    const { kind, name, origin } = manifest;
-    const key = `contested ${origin.file} ${kind} ${name}`;
-    yield { key, level: "warn", message: `${kind} ${name}: ${message}`, place: origin };
   }
   yield* labelMessages(addons);
 }

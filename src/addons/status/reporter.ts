@@ -121,7 +121,7 @@ export class AddonReporter implements EngineListener {
   onConflict(key: string, conflict: ManagerConflict, step: Step): void {
     const ref = parseRefKey(key);
     const what = describeConflict(conflict);
-    const text = `${what}; reverts back off, up to a minute: ${adviceOn(conflict.over)}`;
+    const text = `${what}; reverts back off, up to a minute: ${adviceOn(conflict)}`;
     this.#options.log.warn("{object}: {fight}", { object: describeRef(ref), fight: text });
     const { kind, namespace, name } = ref;
     const apiVersion = "desired" in step ? step.desired.apiVersion : apiVersionIn(ref);

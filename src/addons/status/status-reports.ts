@@ -1,6 +1,6 @@
 import type { PodFailure } from "../../history/index.ts";
 import type { Artifact } from "../../manifest/index.ts";
-import type { ObjectRef } from "../../object/index.ts";
+import type { JsonObject, ObjectRef } from "../../object/index.ts";
 import type { ChartVersion } from "../../render/index.ts";
 import type { Addon } from "../config-maps/addon.ts";
 import type { NextCommand, Stage } from "../explain/index.ts";
@@ -123,6 +123,8 @@ export interface StatusObject extends Place {
   readonly after?: string;
   /** For an omitted object: what is probably wrong with it, such as a mistyped label. */
   readonly hint?: string;
+  /** For a field manager conflict: the override that ends it. */
+  readonly override?: JsonObject;
 }
 
 /** A write to an object. */

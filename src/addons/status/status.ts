@@ -13,7 +13,7 @@ import { addonOf } from "../../manifest/index.ts";
 import { compareText, parseRefKey, refKey } from "../../object/index.ts";
 import { addonAt, isAddonFile } from "../config-maps/addon.ts";
 import { hostOf } from "../config-maps/identity.ts";
-import { adviceOn } from "../desired/contested.ts";
+import { adviceOn, overrideFor } from "../desired/contested.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
 import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { failureText } from "../health/failure-text.ts";
@@ -271,8 +271,10 @@ function* objectsWithProblems({ engine, now, overview }: StatusInput): Iterable<
     yield { object: refOfStep(step), state: "paused", message, ...placeOf(step.key) };
   }
   for (const [key, conflict] of engine.conflicts) {
-    const message = `${describeConflict(conflict)}: ${adviceOn(conflict.over)}`;
-    yield { object: parseRefKey(key), state: "fighting", message, ...placeOf(key) };
+    const message = `${describeConflict(conflict)}: ${adviceOn(conflict)}`;
+    const desired = overview?.known.object(key)?.desired;
+    const override = desired && overrideFor(conflict, desired);
+    yield { object: parseRefKey(key), state: "fighting", message, ...(override && { override }), ...placeOf(key) };
   }
 }
 

@@ -34,6 +34,7 @@ import {
   ownMessage,
   stepOf,
 } from "./status-causes.ts";
+import { printOverrides } from "./status-overrides.ts";
 import { permissionRows } from "./status-permissions.ts";
 import { type SharedCause, splitShared } from "./status-shared.ts";
 
@@ -165,7 +166,7 @@ function printAddon(addon: AddonStatus, report: StatusReport, view: View): strin
   const version = describeVersion(addon, isWhole);
   const title = `${paint.strong(escapeControls(addon.name))}: ${state.paint(state.text)}`;
   const details: NextStep = ["For details", `keelson status ${name}`];
-  return `${title}${version === "" ? "" : `; ${escapeControls(version)}`}\n${printCauses(causes, { steps, details }, view)}`;
+  return `${title}${version === "" ? "" : `; ${escapeControls(version)}`}\n${printCauses(causes, { steps, details }, view)}${printOverrides(own, view)}`;
 }
 
 /** Prints the status entries that do not belong to any of the listed add-ons. */

@@ -63,7 +63,7 @@ function shownAs(key: string, objectStatus: ObjectStatus, paused?: string): Show
     case "fighting":
       return {
         state: "fighting",
-        message: `${describeConflict(objectStatus.conflict)}: ${adviceOn(objectStatus.conflict.over)}`,
+        message: `${describeConflict(objectStatus.conflict)}: ${adviceOn(objectStatus.conflict)}`,
       };
     case "blocked":
       return { state: "blocked", message: objectStatus.detail };

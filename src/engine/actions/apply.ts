@@ -10,9 +10,8 @@ import {
 } from "../../object/index.ts";
 import type { Executed } from "../change-set.ts";
 import { type Cluster, recordOf } from "../cluster.ts";
-import { desiredTree, ignoresFields, initialTree } from "../desired-tree.ts";
+import { desiredTree, hasFillableFields, ignoresFields, initialTree } from "../desired-tree.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
-import { yieldsFields } from "../yielded-fields.ts";
 import { isAdoption } from "./adoption.ts";
 import { migrateStored, migrateVersions, replaceParents } from "./apply-repairs.ts";
 import { type Attempt, giveUp, patchLive, replacedMeanwhile, sendApply } from "./attempt.ts";
@@ -57,7 +56,7 @@ export async function applyObject(
     uid,
     onlyAt: step.kind === "apply" && step.isBound === true ? step.live.resourceVersion : undefined,
     mayRecreate: mayRecreate(desired, step.kind === "apply" ? step.live.readiness : undefined),
-    needsLive: ignoresFields(desired) || (step.kind === "apply" && yieldsFields(desired, step.live)),
+    needsLive: ignoresFields(desired) || (mayBeFilled(step) && hasFillableFields(desired)),
     remarks: [],
     warnings: new Set(),
     orphaned: [],
@@ -65,6 +64,12 @@ export async function applyObject(
   if (step.kind === "apply") await prepareOwnership(attempt, step);
   else if (step.reason.kind === "deleted") attempt.remarks.push(...(await driftOfReplaced(cluster, attempt, signal)));
   return finish(attempt, step, await applyWithRepairs(attempt));
+}
+
+/** Whether the object may have values of other controllers. One that seems deleted may only have lost our label. */
+function mayBeFilled(step: ApplyStep | CreateStep): boolean {
+  if (step.kind === "create") return step.reason.kind === "deleted";
+  return step.live.mayBeFilled === true || step.desired.ref.kind === "Secret";
 }
 
 /** Edits managedFields so that the apply drops the fields that were removed from the manifest, and no others. */
@@ -122,7 +127,7 @@ async function recreateInstead(attempt: Attempt): Promise<WriteResult> {
   if (held !== undefined && cluster.isConfirmed?.(held.digest) !== true) throw held;
   attempt.remarks.push("recreated: an immutable field changed");
   const initial = initialTree(desired, cluster.identity);
-  const result = await sendDroppingNulls(initial ?? attempt.tree, (tree) =>
+  const result = await sendDroppingNulls(attempt.replacement?.() ?? initial ?? attempt.tree, (tree) =>
     recreate(cluster, desired, { tree, signal }),
   );
   // The recreated object has a new uid. Forget the resourceVersion and the unowned fields of the old object.

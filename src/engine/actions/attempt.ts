@@ -13,7 +13,9 @@ import {
 } from "../../object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
-import { bodyOf, desiredTree, ignoresFields, initialTree, treeOnto } from "../desired-tree.ts";
+import { bodyOf, desiredTree, ignoresFields, initialTree, treeInsteadOf, treeOnto } from "../desired-tree.ts";
+import { countToKeep } from "../filled/read-autoscalers.ts";
+import { SCALED } from "../filled/replicas.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
@@ -30,6 +32,8 @@ export interface Attempt {
   readonly signal: AbortSignal;
   /** The object to apply; see {@link sendApply}. */
   tree: KubeObject;
+  /** Builds the object that would replace the live one, if that has been read. */
+  replacement?: () => KubeObject;
   readonly isAdopted: boolean;
   /** The uid that the object must have; undefined if it may be created. */
   uid: string | undefined;
@@ -62,12 +66,22 @@ export async function sendApply(attempt: Attempt): Promise<WriteResult> {
     if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
     return undefined;
   });
-  if (live !== undefined) requireSame(attempt, live);
-  attempt.tree =
-    live === undefined ? (initialTree(desired, identity) ?? plain) : treeOnto(live, desired, { identity, isAdopted });
-  if (equalJson(attempt.tree, plain)) return sendTree(attempt);
+  if (live === undefined) attempt.tree = initialTree(desired, identity) ?? plain;
+  else await buildOnto(attempt, live);
+  // A replicator fills a Secret only once, so an apply must not overtake it.
+  if (equalJson(attempt.tree, plain)) return sendTree(attempt, plain.kind === "Secret" ? live?.metadata : undefined);
   const result = await sendTree(attempt, live?.metadata);
   return { ...result, object: (await giveUp(attempt, attempt.tree)) ?? result.object };
+}
+
+async function buildOnto(attempt: Attempt, live: KubeObject): Promise<void> {
+  const { cluster, step, desired, isAdopted, signal } = attempt;
+  const { client, identity } = cluster;
+  requireSame(attempt, live);
+  const scaling = step.kind === "apply" ? step.scaling : undefined;
+  const onto = { identity, isAdopted, count: await countToKeep(client, { live, desired, identity, scaling }, signal) };
+  attempt.tree = treeOnto(live, desired, onto);
+  attempt.replacement = () => treeInsteadOf(live, desired, onto);
 }
 
 export async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]): Promise<WriteResult> {
@@ -82,9 +96,6 @@ export async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]):
   rejectIfHeadless(result.object, desired);
   return result;
 }
-
-/** Kinds that users or autoscalers may scale. */
-const SCALED: ReadonlySet<string> = new Set(["Deployment", "ReplicaSet", "ReplicationController", "StatefulSet"]);
 
 /**
  * Removes some fields from our managedFields entry, so that an apply that omits them does not delete them. The fields are

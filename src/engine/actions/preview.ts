@@ -15,6 +15,8 @@ import {
 import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, initialTree, treeOnto } from "../desired-tree.ts";
+import { countToKeep } from "../filled/read-autoscalers.ts";
+import type { Scaling } from "../filled/replicas.ts";
 import { identityFor } from "../set.ts";
 import { handOverOf } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
@@ -32,6 +34,8 @@ export interface Previewed {
   readonly resource: ApiResource;
   /** The live object; undefined if it does not exist. */
   readonly live: KubeObject | undefined;
+  /** What the engine knows about the workload's autoscalers. By default they are read, if that matters. */
+  readonly scaling?: Scaling | undefined;
 }
 
 /**
@@ -40,7 +44,7 @@ export interface Previewed {
  */
 export async function previewWrite(
   cluster: PreviewPorts,
-  { desired, resource, live }: Previewed,
+  { desired, resource, live, scaling }: Previewed,
   signal: AbortSignal,
 ): Promise<KubeObject> {
   const { client } = cluster;
@@ -70,8 +74,9 @@ export async function previewWrite(
   const handed = migrated(live, handOver);
   const taken = migrated(handed, takeoverOf(handed, identity));
   const prepared = migrated(taken, soleOwnershipOf(taken, identity, "change"));
+  const count = await countToKeep(client, { live: prepared, desired, identity, scaling }, signal);
   const tree = withGivenUp(prepared, manager, {
-    desired: treeOnto(live, desired, { identity, isAdopted: false }),
+    desired: treeOnto(prepared, desired, { identity, isAdopted: false, count }),
     initial,
   });
   const applied = await dryRun(tree);

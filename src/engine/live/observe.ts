@@ -1,3 +1,4 @@
+import { treeOf } from "../../manifest/index.ts";
 import {
   ADOPTED_ANNOTATION,
   APPLIED_ANNOTATION,
@@ -38,11 +39,15 @@ import { openedDirections, withDenials, withDroppedLists, withoutDenials } from 
 import type { DesiredObject } from "../desired.ts";
 import { placeMark, treeOnto, withBareDigest } from "../desired-tree.ts";
 import { driftPatch } from "../drift-patch.ts";
+import { withNote } from "../filled/applied-note.ts";
+import { findFilled, isFillable, mayBeFilled, type Pair } from "../filled/find.ts";
+import { returnedInstallers } from "../filled/installers.ts";
+import { beforeFilled } from "../filled/keep.ts";
+import { filledCount, mayBeScaled, scaleOf } from "../filled/replicas.ts";
 import { isMissingHelmMark } from "../helm-marks.ts";
 import { reportedDrift } from "../reported-drift.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
-import { mayYield, reclaimsSelector, yieldsFields } from "../yielded-fields.ts";
 import { expiryOf, hasEnded } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 import { serviceAddresses } from "./service-addresses.ts";
@@ -70,14 +75,19 @@ const NO_DRIFT: readonly DriftedField[] = [];
  * object is unchanged since our last apply (the baseline).
  */
 export function observe(stored: KubeObject, given: ObserveContext): LiveRecord {
-  const object = withDroppedLists(stored);
-  const context = { ...given, identity: identityOf(object, given) };
+  const live = withDroppedLists(stored);
+  const context = { ...given, identity: identityOf(live, given) };
   const { identity, desired, baseline } = context;
-  const entry = entryOf(object, identity.manager, "Apply");
   // An object that is moving into or out of a package still has the entry of the other field manager. That proves ownership
   // too. The record is not built again if the object stops being desired before the move is applied.
-  const record = notCompared(object, entry ?? entryAsApplied(object, given.identity), context);
+  const record = notCompared(
+    live,
+    entryOf(live, identity.manager, "Apply") ?? entryAsApplied(live, given.identity),
+    context,
+  );
   if (desired === undefined || desired.mode !== "Reconcile" || context.isPartial === true) return record;
+  const object = comparedForm(record, { live, desired, identity }, context.mask);
+  const entry = entryOf(object, identity.manager, "Apply");
   const expected = (): KubeObject => expectedTree(object, record, { desired, identity });
   if (openedDirections(object, desired).length > 0)
     return Object.assign(record, openedPolicy(object, withDenials(expected(), desired), { ...context, desired }));
@@ -90,24 +100,6 @@ export function observe(stored: KubeObject, given: ObserveContext): LiveRecord {
   }
   const { emptyLeaves } = baseline;
   Object.assign(record, { emptyLeaves }, entry === undefined ? undefined : ownedRecord(object, entry, emptyLeaves));
-  // Keelson leaves ("yields") some fields to other managers, such as `spec.replicas` to an autoscaler. `hasEnded` is true if
-  // Keelson must take such a field back, for example because a user has since set the replicas. That needs an apply, even
-  // though the fields that Keelson owns are unchanged.
-  const hasEnded =
-    yieldsFields(desired, baseline) && (record.mayYield !== true || reclaimsSelector(object, expected, entry));
-  if (hasEnded || (yieldsFields(desired, record) && !(baseline.mayYield && equalsBaseline(record, baseline)))) {
-    const compared = compareWithText(record, {
-      object,
-      entry,
-      tree: expected(),
-      desired,
-      identity,
-      mask: context.mask,
-    });
-    const isVerified = compared.fingerprint !== undefined && compared.fingerprint === baseline.fingerprint;
-    if (compared.holdsDesired === true || isVerified) return Object.assign(record, compared, { hasYielded: true });
-    if (hasEnded) Object.assign(record, { valueHash: "not yielded" });
-  }
   if (equalsBaseline(record, baseline)) {
     // Share the baseline's strings, so that thousands of records do not store copies.
     const { uid, setHash, valueHash } = baseline;
@@ -123,6 +115,19 @@ export function observe(stored: KubeObject, given: ObserveContext): LiveRecord {
   return record;
 }
 
+/** The live object without the work of other controllers, which is noted in `record`. */
+function comparedForm(record: LiveRecord, pair: Pair, mask: SecretMask | undefined): KubeObject {
+  const { live, desired, identity } = pair;
+  const { manifest } = desired;
+  const scale = scaleOf(pair);
+  const filled = record.mayBeFilled === true && isFillable(manifest) ? findFilled(treeOf(manifest), pair) : [];
+  const all = scale === undefined ? filled : [...filled, filledCount(scale, scale.count)];
+  const object = withNote(beforeFilled(live, all, identity.manager));
+  const installers = record.keeper && returnedInstallers(pair)?.map((text) => mask?.text(text) ?? text);
+  Object.assign(record, { scale, installers });
+  return object;
+}
+
 function identityOf(object: KubeObject, { desired, identity }: ObserveContext): ObjectIdentity {
   const of = desired?.mode === "Reconcile" ? desired.manifest.package : packageOf(object, identity);
   return identityFor(identity, of !== undefined);
@@ -134,7 +139,7 @@ function expectedTree(
   { isAdopted, hasBareDigest }: LiveRecord,
   { desired, identity }: { readonly desired: DesiredObject; readonly identity: SetIdentity },
 ): KubeObject {
-  const tree = withoutDenials(treeOnto(object, desired, { identity, isAdopted }), desired, object);
+  const tree = withoutDenials(withNote(treeOnto(object, desired, { identity, isAdopted })), desired, object);
   return hasBareDigest === true ? withBareDigest(tree, desired) : tree;
 }
 
@@ -247,7 +252,9 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     hasInstaller: hasInstaller(object),
     hasBareDigest: applied !== undefined && place === undefined,
     isRestored: place !== undefined && !isCopy && entry === undefined && !isAppliedByAnySet(object, identity),
-    mayYield: mayYield(object, ref.kind),
+    mayBeFilled: mayHaveOtherValues(object, context),
+    scale: undefined,
+    installers: undefined,
     fingerprint: undefined,
     hasFailed: hasEnded(object, "Failed"),
     hasSucceeded: hasEnded(object, "Complete"),
@@ -294,6 +301,10 @@ function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity
     isOtherSet === undefined ||
     entries.some(({ manager = "", operation }) => operation === "Apply" && isOtherSet(manager))
   );
+}
+
+function mayHaveOtherValues(object: KubeObject, { identity, isPartial }: ObserveContext): boolean {
+  return isPartial === true || mayBeScaled(object, identity) || mayBeFilled(object, identity);
 }
 
 function finalizersOf({ metadata: { finalizers = [] } }: KubeObject, { group, kind }: ObjectRef): readonly string[] {

@@ -9,6 +9,7 @@ import type {
   Uid,
 } from "../../object/index.ts";
 import type { Pace, PodCounts, Readiness, ReadinessKind } from "../../readiness/index.ts";
+import type { Scale } from "../filled/replicas.ts";
 
 /** Another field manager that manages an object. */
 export interface Keeper {
@@ -53,16 +54,12 @@ export interface LiveRecord {
   readonly hasBareDigest?: boolean;
   /** Keelson applied the object, but managedFields no longer show that, for example after a restore from a backup. */
   readonly isRestored?: boolean;
-  /**
-   * Keelson may leave a field of the object to another manager, such as `spec.replicas` to an autoscaler: see
-   * `yielded-fields.ts`.
-   */
-  readonly mayYield?: boolean;
-  /**
-   * Since our last apply, the object has changed only in a field that Keelson leaves to other managers. This record then
-   * becomes the new baseline for drift detection.
-   */
-  readonly hasYielded?: boolean;
+  /** The object may have values that another controller has filled in, so an apply has to read it first. */
+  readonly mayBeFilled?: boolean;
+  /** Set if another client has scaled the workload. The hashes and the drift are then those of the declared count. */
+  readonly scale?: Scale | undefined;
+  /** Describes the other managers that apply their own copy of the object. */
+  readonly installers?: readonly string[] | undefined;
   /**
    * A hash of the live object together with its manifest. Set only if the live values differ from the manifest's text, for
    * example because the API server dropped empty values, added defaults or normalised a quantity. A comparison cannot show
@@ -154,8 +151,6 @@ export interface Baseline {
   readonly emptyLeaves: EmptyLeaves | undefined;
   /** See {@link LiveRecord.fingerprint}. */
   readonly fingerprint?: string | undefined;
-  /** See {@link LiveRecord.mayYield}. */
-  readonly mayYield?: boolean;
   /** The resourceVersion that the apply returned. Events with an older version predate the apply. */
   readonly resourceVersion: ResourceVersion;
 }
@@ -172,6 +167,6 @@ export function isMarkedToStay({ isPruneDisabled, confirmationMark, mistypedMark
 
 /** Makes a baseline from a record that is known to be in sync. */
 export function baselineOf(record: LiveRecord, digest: Digest): Baseline {
-  const { uid, setHash, valueHash, emptyLeaves, resourceVersion, fingerprint, mayYield = false } = record;
-  return { uid, digest, setHash, valueHash, emptyLeaves, resourceVersion, fingerprint, mayYield };
+  const { uid, setHash, valueHash, emptyLeaves, resourceVersion, fingerprint } = record;
+  return { uid, digest, setHash, valueHash, emptyLeaves, resourceVersion, fingerprint };
 }

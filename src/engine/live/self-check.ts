@@ -2,11 +2,10 @@ import { sendDroppingNulls } from "../actions/rejected-nulls.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import { deniedDirections } from "../denied-directions.ts";
 import type { DesiredObject } from "../desired.ts";
-import { bodyOf, desiredTree, ignoresFields, withBareDigest } from "../desired-tree.ts";
+import { bodyOf, desiredTree, hasFillableFields, ignoresFields, withBareDigest } from "../desired-tree.ts";
 import type { EngineOptions } from "../engine-types.ts";
 import type { Objects } from "../objects.ts";
 import { identityFor } from "../set.ts";
-import { yieldsFields } from "../yielded-fields.ts";
 import { observe } from "./observe.ts";
 import { type Baseline, equalsBaseline, type LiveRecord } from "./record.ts";
 
@@ -51,7 +50,8 @@ async function dryRunRecord(
   const { client } = cluster;
   const { desired, baseline, live } = known;
   const { resource, ref } = desired;
-  if (resource === undefined || ignoresFields(desired) || yieldsFields(desired, live)) return undefined;
+  if (resource === undefined || ignoresFields(desired) || (live.mayBeFilled && hasFillableFields(desired)))
+    return undefined;
   // Such a policy may be in sync without the marks that an apply would add.
   if (deniedDirections(desired).length > 0) return undefined;
   const identity = identityFor(cluster.identity, desired.manifest.package !== undefined);

@@ -13,8 +13,16 @@
  */
 export { coversDesired } from "./covers.ts";
 export { type EmptyLeaves, emptyLeavesOf } from "./empty-leaves.ts";
-export { entryOf, type ManagerOperation, managersOf, ownsField, ownsLabel, trackingReliable } from "./entry.ts";
-export { type DriftedField, type DriftKind, explainDrift, type FieldOwner } from "./explain-drift.ts";
+export {
+  entryOf,
+  isEntryOf,
+  type ManagerOperation,
+  managersOf,
+  ownsField,
+  ownsLabel,
+  trackingReliable,
+} from "./entry.ts";
+export { type DriftedField, type DriftKind, explainDrift, type FieldOwner, ownerOf } from "./explain-drift.ts";
 export { fieldOwners, type OwnedField, type OwnedFields } from "./field-owners.ts";
 export { fieldPathsOf } from "./field-paths.ts";
 export { type FieldSet, isLeaf, itemFields, type Ownership, shapeOf, subtree, unionFields, unionOf } from "./fields.ts";
@@ -31,6 +39,7 @@ export {
   takeApplyEntry,
   takeOver,
 } from "./migrate.ts";
+export { ownedBeyond } from "./owned-beyond.ts";
 export { type OwnedRecord, ownedRecord } from "./record.ts";
 export { type ReleaseOptions, releasePatch } from "./release.ts";
 export { becomeSoleOwner } from "./sole-owner.ts";

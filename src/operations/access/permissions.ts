@@ -1,5 +1,12 @@
 import { SYSTEM_NAMESPACE, workloadResource } from "../../addons/index.ts";
-import { type DesiredObject, type DesiredSet, isMounted, ROLLOUT_KINDS } from "../../engine/index.ts";
+import {
+  AUTOSCALER_KINDS,
+  type DesiredObject,
+  type DesiredSet,
+  declaredCount,
+  isMounted,
+  ROLLOUT_KINDS,
+} from "../../engine/index.ts";
 import { failuresName, overridesName } from "../../history/index.ts";
 import { treeOf } from "../../manifest/index.ts";
 import {
@@ -72,6 +79,7 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     ...(await chartPermissions(input, place)),
     ...rollbackPermissions(input),
     ...claimPermissions(input),
+    ...autoscalerPermissions(input),
     ...podPermissions(input, place),
     ...listedForWebhooks(desired).flatMap(([resource, at]) => permissionsTo(resource, place(at), ["list"])),
   );
@@ -126,6 +134,14 @@ function claimPermissions({ desired, hooks = [] }: PermissionsInput): readonly P
     ...(custom.some(({ namespace }) => namespace === "") ? [{ group: "", resource: "namespaces" }] : []),
   ];
   return listed.flatMap((resource) => permissionsTo(resource, "", ["list"]));
+}
+
+/** Before it reverts a workload's replicas, Keelson looks for its autoscalers. KEDA may be installed later. */
+function autoscalerPermissions({ desired }: PermissionsInput): readonly Permission[] {
+  const isScalable = ({ mode, manifest }: DesiredObject): boolean =>
+    mode === "Reconcile" && declaredCount(manifest) !== undefined;
+  const kinds = [...desired.objects.values()].some(isScalable) ? AUTOSCALER_KINDS : [];
+  return kinds.flatMap((resource) => permissionsTo(resource, "", ["list", "watch"]));
 }
 
 function logPermissions(set: string, namespace: string): readonly Permission[] {

@@ -54,7 +54,8 @@ export async function diffOfStep(step: Step, context: DiffContext): Promise<Step
   const live =
     step.kind === "ensure" ? undefined : resource && (await client.get(resource, ref, { signal }).catch(absent));
   if (live !== undefined) context.onLive?.(live);
-  const trial = resource && (await tryWrite(context, { desired, resource, live }, signal));
+  const scaling = step.kind === "apply" ? step.scaling : undefined;
+  const trial = resource && (await tryWrite(context, { desired, resource, live, scaling }, signal));
   if (trial?.kind === "failed" && trial.error.code === "AlreadyExists") return NOTHING;
   const verdict = await judge(desired, { trial, readLive: async () => live });
   if (verdict.kind === "rejected") throw verdict.error;

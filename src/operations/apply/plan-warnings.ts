@@ -10,7 +10,7 @@ type Warnings = NonNullable<PlanReport["warnings"]>;
  * Collects the warnings for a plan. They are about:
  * - upgrades that automatic rollback would not protect;
  * - versions that were rolled back before, or wait for a reason such as a conflict with another add-on, and so are not applied;
- * - other managers of the objects, and Helm releases that have returned;
+ * - other managers of the objects, Helm releases and installers that have returned, and autoscalers that cannot be read;
  * - stuck StatefulSet Pods;
  * - objects that a paused kustomization drops, or that come from a paused add-on;
  * - hook objects of removed charts;
@@ -36,7 +36,7 @@ export async function planWarnings(
   const managed = await parts.packages.managers.read(signal);
   const names = parts.packages.views.map(({ name }) => name);
   return [
-    ...managed.map(([addon, message]) => ({ addon, message })),
+    ...[...managed, ...parts.engine.warnings()].map(([addon, message]) => ({ addon, message })),
     ...unprotected.flat(),
     ...ofWaitingVersions(parts),
     ...ofRejectedVersions(parts),

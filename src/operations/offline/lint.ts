@@ -1,11 +1,5 @@
 import { dirname } from "node:path";
-import {
-  conflictingFields,
-  describeAbsence,
-  type ProblemReport,
-  treatmentOfObject,
-  withRuleProblems,
-} from "../../addons/index.ts";
+import { describeAbsence, type ProblemReport, treatmentOfObject, withRuleProblems } from "../../addons/index.ts";
 import type { Settings } from "../../config/index.ts";
 import { type Declaration, describeDuplicates } from "../../engine/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
@@ -140,7 +134,6 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       problems.push(problemOf(manifest, treatment.hint));
   }
   problems.push(...duplicatesIn(snapshot));
-  for (const { manifest, message } of conflictingFields(snapshot)) problems.push(problemOf(manifest, message));
   for (const { file, line, message } of [...snapshot.problems, ...snapshot.warnings])
     problems.push({ file, line: line ?? 0, message });
   objects.sort((a, b) => comparePlaces(a, b) || compareRefs(a.object, b.object));

@@ -9,7 +9,7 @@ import {
   SYSTEM_NAMESPACE,
 } from "../../addons/index.ts";
 import { systemClock } from "../../async/index.ts";
-import { identityFor } from "../../engine/index.ts";
+import { identityFor, withoutControllerValues } from "../../engine/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import type { RevisionObject } from "../../history/index.ts";
 import { parseObjectPattern } from "../../journal/index.ts";
@@ -35,7 +35,7 @@ const POLL_MS = 250;
 /** The inputs of `keelson override`. */
 export interface Evidence {
   readonly ref: ObjectRef;
-  /** The live object, read in the manifest's API version. */
+  /** The live object, read in the manifest's API version, without the values that controllers have filled in. */
   readonly live: KubeObject;
   /** The set's field manager for this object. */
   readonly manager: string;
@@ -58,7 +58,8 @@ export async function readEvidence(ports: HistoryPorts, text: string): Promise<E
     });
   });
   const { annotations, labels } = found.metadata;
-  const { manager } = identityFor(addonIdentity(namesOf(set)), labels?.[PACKAGE_LABEL] !== undefined);
+  const identity = identityFor(addonIdentity(namesOf(set)), labels?.[PACKAGE_LABEL] !== undefined);
+  const { manager } = identity;
   const digest = annotations?.[APPLIED_ANNOTATION]?.split("@")[0];
   const records = await revertedAfter(ports, entryOf(found, manager, "Apply")?.time);
   const listed = records.find((each) => refKey(each.object) === refKey(ref) && each.digest === digest);
@@ -68,8 +69,9 @@ export async function readEvidence(ports: HistoryPorts, text: string): Promise<E
 
   const { manifest } = declared;
   const versioned = await client.discovery.find(groupVersionKindOf(manifest), signal);
-  const live =
+  const read =
     manifest.apiVersion === found.apiVersion ? found : await client.get(versioned ?? resource, ref, { signal });
+  const live = withoutControllerValues({ live: read, desired: { ref, manifest, digest: manifest.digest }, identity });
   const { pauses } = await controlOf(ports);
   const until = pausedUntil(pauses)?.(ref, manifest.origin.file, { addon: addonOf(manifest), digest });
   return { ref, live, manager, declared, reverted, isPaused: (until ?? 0) > systemClock.now() };

@@ -96,7 +96,7 @@ export function eventCases({ directory, daemon, keelson, kubectl }: Fixture): vo
     await eventually("the status reports the conflict", () => {
       const { objects } = JSON.parse(keelson("status", "--set", "events", "-o", "json").out);
       const state = objects.find(({ object }: { object: { name: string } }) => object.name === "ev-a");
-      return state?.state === "fighting" && /rival keeps changing data\.key: leave data\.key out/.test(state.message);
+      return state?.state === "fighting" && /rival keeps changing data\.key: stop rival/.test(state.message);
     });
 
     writeFileSync(join(path, "bad.yaml"), "a: [1\n");

@@ -1,0 +1,72 @@
+// The two uses of filled values: an apply keeps them, and a comparison does not see them. Pure.
+
+import { treeOf } from "../../manifest/index.ts";
+import { compareText, equalJson, type FieldSet, isEntryOf, type KubeObject, subtree } from "../../object/index.ts";
+import { noteOf, withNote } from "./applied-note.ts";
+import { type Filled, findFilled, markOfField, type Pair, type Pointer } from "./find.ts";
+import { filledCount, isByAutoscaler, scaleOf } from "./replicas.ts";
+
+/**
+ * The object to apply over `live`. It omits a filled value that another manager owns. An atomic list or map has one owner and
+ * is replaced as a whole, so if the rest of it differs, it is sent with the filled values.
+ */
+export function keepingFilled(tree: KubeObject, live: KubeObject, filled: readonly Filled[]): KubeObject {
+  const whole = filled.reduce((object, { inTree, value }) => withValue(object, inTree, value), tree);
+  const isOmitted = ({ inTree, inLive, unit: { length }, isLeft }: Filled): boolean =>
+    isLeft && equalJson(valueAt(whole, inTree.slice(0, length)), valueAt(live, inLive.slice(0, length)));
+  const kept = filled.filter((each) => !isOmitted(each)).map(({ inLive }) => markOfField(inLive));
+  const rest = filled
+    .filter(isOmitted)
+    .reduce((object, { inTree, unit }) => withValue(object, inTree.slice(0, unit.length), undefined), whole);
+  return withNote(rest, { ...noteOf(tree), kept });
+}
+
+/**
+ * The live object as it would be if nobody had filled these values: it has the declared ones, and `manager` owns them. So its
+ * hashes stay those of the last apply, and any other change still shows as drift.
+ */
+export function beforeFilled(live: KubeObject, filled: readonly Filled[], manager: string): KubeObject {
+  // An apply drops a null that the schema does not allow, so it is unknown whether we had that field.
+  const undone = filled.filter(({ declared }) => declared !== null);
+  if (undone.length === 0) return live;
+  const object = undone.reduce((rest, { inLive, declared }) => withValue(rest, inLive, declared), live);
+  const managedFields = (live.metadata.managedFields ?? []).map((entry) =>
+    isEntryOf(entry, manager, "Apply")
+      ? { ...entry, fieldsV1: undone.reduce((fields, { unit }) => withField(fields, unit), entry.fieldsV1 ?? {}) }
+      : entry,
+  );
+  return { ...object, metadata: { ...object.metadata, managedFields } };
+}
+
+/** The live object without the work of controllers, as far as it shows that by itself. What still differs is manual. */
+export function withoutControllerValues(pair: Pair): KubeObject {
+  const scale = scaleOf(pair);
+  const counts = scale && (scale.isAccepted || isByAutoscaler(scale, [])) ? [filledCount(scale, scale.count)] : [];
+  return beforeFilled(
+    pair.live,
+    [...findFilled(treeOf(pair.desired.manifest), pair), ...counts],
+    pair.identity.manager,
+  );
+}
+
+/** Adds a field, with the keys in the API server's order. */
+function withField(fields: FieldSet, [key, ...rest]: readonly string[]): FieldSet {
+  if (key === undefined) return fields;
+  const child = subtree(fields, key);
+  // A parent that is owned itself has the key `.` only while it has children.
+  const isOwned = child !== undefined && rest.length > 0 && Object.keys(child).length === 0;
+  const entries = Object.entries({ ...fields, [key]: withField(isOwned ? { ".": {} } : (child ?? {}), rest) });
+  return Object.fromEntries(child === undefined ? entries.sort(([a], [b]) => compareText(a, b)) : entries);
+}
+
+function valueAt(object: unknown, pointer: Pointer): unknown {
+  return pointer.reduce((value, step) => Reflect.get(Object(value), step), object);
+}
+
+/** Removes the field if `value` is undefined. */
+function withValue<T>(object: T, [step = "", ...rest]: Pointer, value: unknown): T {
+  const part = rest.length === 0 ? value : withValue(valueAt(object, [step]), rest, value);
+  if (Array.isArray(object)) return object.with(Number(step), part) as T;
+  const entries = Object.entries({ ...object, [step]: part });
+  return Object.fromEntries(entries.filter(([, each]) => each !== undefined)) as T;
+}
