@@ -25,6 +25,8 @@ export interface Declared {
   readonly mode: Mode;
   /** Set if the manifest comes from a stored revision. `replaces` is the source's manifest of the same object, if any. */
   readonly restored?: { readonly replaces: ManifestObject | undefined } | undefined;
+  /** @internal See {@link DesiredObject.isOfEarlierRelease}. */
+  readonly isOfEarlierRelease?: true;
 }
 
 /** One desired object, with its API resource and namespace resolved through discovery. */
@@ -46,6 +48,8 @@ export interface DesiredObject {
   readonly isRestored?: boolean;
   /** Set if only that revision declares the object, and the source does not. */
   readonly isOnlyRestored?: true;
+  /** @internal An earlier release has activated the manifest, so it is recreated only if that release would have done so. */
+  readonly isOfEarlierRelease?: true;
   readonly manifest: ManifestObject;
 }
 
@@ -312,13 +316,14 @@ interface Placing {
 /** Whether an object of the previous set can be reused unchanged. */
 function isAsDeclared(
   known: DesiredObject | undefined,
-  { manifest, mode, restored }: Declared,
+  { manifest, mode, restored, isOfEarlierRelease }: Declared,
   resource: ApiResource | undefined,
 ): known is DesiredObject {
   const isSame =
     known !== undefined && known.manifest === manifest && known.mode === mode && known.resource === resource;
   const isOnlyRestored = (restored !== undefined && restored.replaces === undefined) || undefined;
-  return isSame && known.isRestored === (restored !== undefined) && known.isOnlyRestored === isOnlyRestored;
+  if (!isSame || known.isOfEarlierRelease !== isOfEarlierRelease) return false;
+  return known.isRestored === (restored !== undefined) && known.isOnlyRestored === isOnlyRestored;
 }
 
 function placeOf({ declared, resource, previous, offered }: Placing, context: ResolveContext): DesiredObject {
@@ -346,6 +351,7 @@ function placeOf({ declared, resource, previous, offered }: Placing, context: Re
     mayRecreate: [manifest, restored?.replaces].some((each) => each?.annotations[RECREATE_ANNOTATION] === "allowed"),
     isRestored: restored !== undefined,
     ...(restored !== undefined && restored.replaces === undefined && { isOnlyRestored: true }),
+    ...(declared.isOfEarlierRelease && { isOfEarlierRelease: true }),
     manifest,
   };
 }

@@ -12,6 +12,7 @@
  */
 
 export { abridged, listSome } from "./abridge.ts";
+export { parseCausePath } from "./cause-path.ts";
 export { detach } from "./detach.ts";
 export { digestOf, digestOfJson, sha256 } from "./digest.ts";
 export { type FieldChange, type FieldDiffOptions, fieldDiff } from "./field-diff.ts";

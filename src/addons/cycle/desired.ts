@@ -6,6 +6,7 @@ import {
   type KubeObject,
   parseJson,
   parseRefKey,
+  RECREATE_ANNOTATION,
   stringifyJson,
   UNSAVED_ANNOTATION,
 } from "../../object/index.ts";
@@ -75,8 +76,19 @@ function* ofInventory(
       member?.isUnread === true || withheld.has(key) || unsaved.has(key) ? undefined : manifestOf(member);
     if (manifest === undefined || (isSourceGone && pinOf(situation, item.addon) === undefined)) continue;
     const replaces = offered.objects.get(key)?.manifest;
-    yield [key, declare(ownedBy(manifest, item.addon), isRolledBack(situation, item.addon) ? { replaces } : undefined)];
+    const restored = isRolledBack(situation, item.addon) ? { replaces } : undefined;
+    const declared = declare(ownedBy(manifest, item.addon), restored);
+    const mayRecreate =
+      restored !== undefined || manifest.kind === "Job" || RECREATE_ANNOTATION in manifest.annotations;
+    const isEarlier = mayRecreate && !recreatesByRules(situation.state.addons.get(item.addon), key, member);
+    yield [key, isEarlier ? { ...declared, isOfEarlierRelease: true } : declared];
   }
+}
+
+/** Whether this release has activated a manifest. An object that waits still has that of an older version. */
+function recreatesByRules(addon: Addon | undefined, key: string, member: Member | undefined): boolean {
+  const entry = addon?.history.findLast(({ version }) => version.manifests.members.get(key)?.digest === member?.digest);
+  return entry?.recreatesByRules === true;
 }
 
 /** The objects of a single file. It is only a part of the set, so it is applied beside the state. Rollbacks still hold. */

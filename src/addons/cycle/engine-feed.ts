@@ -56,7 +56,7 @@ export class EngineFeed {
     const inputs = [
       offered,
       JSON.stringify([...releases]),
-      ...declared.flatMap(({ manifest, restored }) => [manifest, restored === undefined]),
+      ...declared.flatMap((each) => [each.manifest, each.restored === undefined, each.isOfEarlierRelease]),
     ];
     const isNew = !haveSameItems(inputs, this.#inputs);
     if (isNew) {

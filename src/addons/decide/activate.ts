@@ -68,7 +68,7 @@ function historyWith(draft: Draft, addon: Addon, { version, restores, automatic 
   return [
     ...earlier,
     ...(last === undefined ? [] : [{ ...last, until: revision }]),
-    { revision, version, restores, automatic },
+    { revision, version, restores, automatic, recreatesByRules: true },
   ];
 }
 

@@ -230,6 +230,8 @@ export interface Entry {
   readonly restores?: number | undefined;
   /** Set if that rollback was automatic. */
   readonly automatic?: Failure | undefined;
+  /** Absent if an earlier release activated it, which recreated no object for a CRD's `self == oldSelf` or for a webhook. */
+  readonly recreatesByRules?: true | undefined;
   /** All of its objects were in sync at some time. */
   readonly wasApplied?: boolean | undefined;
   readonly wasHealthy?: boolean | undefined;

@@ -18,6 +18,7 @@ import { countToKeep } from "../filled/read-autoscalers.ts";
 import { SCALED } from "../filled/replicas.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { rejectIfHeadless } from "./headless.ts";
+import { judgingImmutability } from "./immutability.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 
 /** Maximum number of read-and-patch attempts on an object that keeps changing. */
@@ -88,9 +89,10 @@ export async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]):
   const { cluster, resource, desired, signal } = attempt;
   const { uid = attempt.uid, resourceVersion = attempt.onlyAt } = onto ?? {};
   const options = { fieldManager: cluster.identity.manager, force: true, signal } as const;
-  const result = await sendDroppingNulls(attempt.tree, (tree) =>
+  const write = sendDroppingNulls(attempt.tree, (tree) =>
     cluster.client.apply(resource, targetOf(desired.ref), bodyOf(tree, uid, resourceVersion), options),
   );
+  const result = await judgingImmutability(write, { client: cluster.client, desired }, signal);
   attempt.onlyAt = undefined;
   for (const warning of result.warnings) attempt.warnings.add(warning);
   rejectIfHeadless(result.object, desired);

@@ -20,6 +20,7 @@ import type { Scaling } from "../filled/replicas.ts";
 import { identityFor } from "../set.ts";
 import { handOverOf } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
+import { judgingImmutability } from "./immutability.ts";
 import { sendDroppingNulls } from "./rejected-nulls.ts";
 import { soleOwnershipOf, takeoverOf } from "./takeover.ts";
 
@@ -79,7 +80,7 @@ export async function previewWrite(
     desired: treeOnto(prepared, desired, { identity, isAdopted: false, count }),
     initial,
   });
-  const applied = await dryRun(tree);
+  const applied = await judgingImmutability(dryRun(tree), { client, desired }, signal);
   rejectIfHeadless(applied, desired);
   if (prepared === live) return applied;
 

@@ -13,6 +13,7 @@ import type { ReadinessKind } from "../../readiness/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf } from "../desired-tree.ts";
+import { judgingImmutability } from "./immutability.ts";
 
 /** Kinds whose deletion destroys other objects or data. They are never recreated, even with the recreate annotation. */
 const NEVER_RECREATED: ReadonlySet<string> = new Set([
@@ -64,11 +65,10 @@ export async function recreate(
   });
   const deletedAt = clock.monotonic();
   for (;;) {
-    const result = await client
-      .apply(resource, targetOf(ref), bodyOf(tree, undefined), options)
-      .catch((error: unknown) => {
-        if (!isCausedByOld(error, clock.monotonic() - deletedAt)) throw error;
-      });
+    const write = client.apply(resource, targetOf(ref), bodyOf(tree, undefined), options);
+    const result = await judgingImmutability(write, { client, desired }, signal).catch((error: unknown) => {
+      if (!isCausedByOld(error, clock.monotonic() - deletedAt)) throw error;
+    });
     // Repeat the apply until the old object is gone. Until then, the apply only updates the terminating object, and that
     // update is lost when the deletion completes.
     if (result !== undefined && result.object.metadata.deletionTimestamp === undefined)

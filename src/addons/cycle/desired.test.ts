@@ -1,0 +1,28 @@
+import { expect, it } from "vitest";
+import type { Entry, Situation } from "../decide/index.ts";
+import { declaredOf } from "./desired.ts";
+import { acceptedOf, objectText, readingOf } from "./samples.case.ts";
+
+it.each([
+  [undefined, true],
+  [true, undefined],
+] as const)("marks a recreatable object of a version with recreatesByRules: %s", (recreatesByRules, isMarked) => {
+  const reading = readingOf({ "a.yaml": objectText("a", { annotations: { "keelson.dev/recreate": "allowed" } }) });
+  const accepted = acceptedOf(reading);
+  const addon = accepted.addons.get("a.yaml")!;
+  const manifests = addon.source!.plain!;
+  const [key, member] = [...manifests.members][0]!;
+  const history: Entry[] = [{ revision: 1, version: { id: "1", content: "1", manifests }, recreatesByRules }];
+  const state = {
+    ...accepted,
+    addons: new Map([["a.yaml", { ...addon, history }]]),
+    inventory: new Map([[key, { addon: "a.yaml", member, since: 1, wasCreated: true }]]),
+  };
+  const situation = { state, leader: {}, requests: { pins: new Map() } } as unknown as Situation;
+  const { offered } = reading;
+  const view = { situation, offered, isLoaded: true, manifestOf: () => offered.objects.get(key)?.manifest };
+
+  const declared = declaredOf(view, { unsaved: new Map(), withheld: new Set() }).get(key);
+
+  expect([declared?.mode, declared?.isOfEarlierRelease]).toEqual(["Reconcile", isMarked]);
+});
