@@ -1,5 +1,5 @@
-import { existsSync, rmSync } from "node:fs";
-import { lstat, mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { lstat, mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { KeelsonError, messageOf } from "../errors/index.ts";
@@ -59,8 +59,9 @@ export class Workspace {
    * `REPOSITORY/CHART`.
    */
   async write(path: string, content: string | Uint8Array): Promise<string> {
-    await mkdir(dirname(join(this.root, path)), { recursive: true });
-    await writeFile(join(this.root, path), content, { mode: 0o600 });
+    // The thread pool would cost several times the CPU of such a small write.
+    mkdirSync(dirname(join(this.root, path)), { recursive: true });
+    writeFileSync(join(this.root, path), content, { mode: 0o600 });
     return `./${path}`;
   }
 

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { readDocuments, readValues } from "../../manifest/index.ts";
-import { fieldOf, stringifyJson } from "../../object/index.ts";
+import { fieldOf, type JsonObject, stringifyJson } from "../../object/index.ts";
 import type { PackageFile } from "../directory/package-tree.ts";
 import { isStrayFile } from "./chart-folder.ts";
 import { chartsOf, type KustomizedChart } from "./helm-charts.ts";
@@ -120,13 +120,23 @@ class Walk {
     this.#seen.add(`${user} ${file}`);
     this.#add(file, "yaml");
     this.#attempt(() => {
-      const kustomization = readValues(this.#tree.get(file)?.derive(copyOf) ?? "", file);
-      if (Object.keys(kustomization ?? {}).length === 0) throw rejected(file, "it is empty: restore it");
-      for (const chart of chartsOf(Object(kustomization), file)) this.#attempt(() => this.#addChart(chart));
-      for (const field of PATH_FIELDS)
-        for (const written of pathsAt(kustomization, field))
-          this.#attempt(() => this.#follow({ file, field, written }, PLUGINS.includes(field) ? file : user));
+      const { kustomization, paths } = this.#read(file);
+      if (Object.keys(kustomization).length === 0) throw rejected(file, "it is empty: restore it");
+      for (const chart of chartsOf(kustomization, file)) this.#attempt(() => this.#addChart(chart));
+      for (const { field, written } of paths)
+        this.#attempt(() => this.#follow({ file, field, written }, PLUGINS.includes(field) ? file : user));
     });
+  }
+
+  /** A file is walked several times, and by each package that shares it, so the result stays with the file. */
+  #read(file: string): Parsed {
+    const source = this.#tree.get(file);
+    const known = source?.derive(newSlot) ?? {};
+    if (known.parsed !== undefined) return known.parsed;
+    const kustomization = readValues(source?.derive(copyOf) ?? "", file);
+    const paths = PATH_FIELDS.flatMap((field) => pathsAt(kustomization, field).map((written) => ({ field, written })));
+    known.parsed = { kustomization, paths };
+    return known.parsed;
   }
 
   #addChart(chart: KustomizedChart): void {
@@ -238,6 +248,17 @@ function pluginPaths(values: readonly unknown[]): readonly string[] {
 function uncheckable(file: string, what: string): KeelsonError {
   const why = "may read any file, because a kustomization names a file outside its folder";
   return rejected(file, `${what} ${why}: name existing files, or share a folder with a kustomization instead`);
+}
+
+/** A kustomization, and the paths in its fields. */
+interface Parsed {
+  readonly kustomization: JsonObject;
+  readonly paths: readonly Omit<Reference, "file">[];
+}
+
+/** `derive` cannot parse the file itself, because an error needs the file's name. */
+function newSlot(): { parsed?: Parsed } {
+  return {};
 }
 
 function copyOf(bytes: Uint8Array): Uint8Array {
