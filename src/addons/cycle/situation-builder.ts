@@ -65,7 +65,7 @@ const NO_NODES: ReadonlyMap<string, NodeEntry> = new Map();
 export class SituationBuilder {
   readonly #ports: SituationPorts;
   readonly #builder: FilesBuilder;
-  #requests: { readonly from: Requests; readonly all: Requests } | undefined;
+  #requests: { readonly inputs: readonly unknown[]; readonly all: Requests } | undefined;
   #files: { readonly inputs: readonly unknown[]; readonly files: Files | undefined } | undefined;
   /** When the content of the files last changed, in monotonic milliseconds. Values in the cluster count too. */
   #editedAt = Number.NEGATIVE_INFINITY;
@@ -89,7 +89,7 @@ export class SituationBuilder {
     let names: ReadonlySet<string> | undefined;
     return {
       state,
-      requests: this.#requestsFrom(requested),
+      requests: this.#requestsFrom(requested, files),
       cluster: this.#cluster(given, requested),
       leader: {
         ...this.#entries(given),
@@ -116,12 +116,17 @@ export class SituationBuilder {
     };
   }
 
-  /** A plan shows what happens once the pauses have ended. The engine still knows them, and lists those steps as paused. */
-  #requestsFrom(requested: Requests): Requests {
+  /**
+   * A plan shows what happens once the pauses have ended. The engine still knows them, and lists those steps as paused. It
+   * cannot do that for an add-on that the files lack, whose objects may now have another add-on's name, so that pause stays.
+   */
+  #requestsFrom(requested: Requests, files: Files | undefined): Requests {
     const { keeper, parts } = this.#ports;
-    const unpaused = keeper.isPreview && { pausedAddons: NOTHING, pausedFiles: NOTHING, pausedObjects: NOTHING };
-    if (this.#requests?.from !== requested)
-      this.#requests = { from: requested, all: { ...requested, ...unpaused, confirmed: parts().removals.confirmed } };
+    const inputs = [requested, keeper.isPreview && files];
+    if (this.#requests !== undefined && haveSameItems(inputs, this.#requests.inputs)) return this.#requests.all;
+    const pausedAddons = new Set([...requested.pausedAddons].filter((name) => files?.addons.has(name) === false));
+    const unpaused = keeper.isPreview && { pausedAddons, pausedFiles: NOTHING, pausedObjects: NOTHING };
+    this.#requests = { inputs, all: { ...requested, ...unpaused, confirmed: parts().removals.confirmed } };
     return this.#requests.all;
   }
 
