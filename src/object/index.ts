@@ -171,4 +171,4 @@ export {
   SYSTEM_NAMESPACES,
   UNSAVED_ANNOTATION,
 } from "./well-known.ts";
-export { hasNodeNetwork, isCustomGroup, isLongRunning, isWorkload, mayOwnWorkloads, POD_KINDS } from "./workloads.ts";
+export { hasNodeNetwork, isLongRunning, isWorkload, mayOwnWorkloads, POD_KINDS } from "./workloads.ts";

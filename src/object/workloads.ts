@@ -1,6 +1,7 @@
 import { fieldOf } from "./json-value.ts";
 import { groupKindKey } from "./ref.ts";
 import type { GroupKind } from "./types.ts";
+import { isCustomResource } from "./well-known.ts";
 
 /** Kinds that are Pods or have a Pod template. */
 export const POD_KINDS: ReadonlySet<string> = new Set([
@@ -27,14 +28,9 @@ export function isLongRunning(kind: GroupKind): boolean {
   return isWorkload(kind) && kind.kind !== "Job";
 }
 
-/** Whether an API group is not one of Kubernetes' own. */
-export function isCustomGroup(group: string): boolean {
-  return group.includes(".") && !group.endsWith(".k8s.io");
-}
-
 /** Whether an operator may run workloads because of such an object: it is a custom resource or a CRD. */
 export function mayOwnWorkloads({ group, kind }: GroupKind): boolean {
-  return isCustomGroup(group) || kind === "CustomResourceDefinition";
+  return isCustomResource({ group, kind }) || kind === "CustomResourceDefinition";
 }
 
 /**

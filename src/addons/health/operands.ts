@@ -5,7 +5,7 @@ import type { Logger } from "../../log/index.ts";
 import {
   digestOf,
   fieldOf,
-  isCustomGroup,
+  isCustomResource,
   type KubeObject,
   type ObjectRef,
   type OwnerReference,
@@ -146,7 +146,9 @@ async function allOwnersOf(
 ): Promise<readonly OwnerReference[]> {
   const ownersOf = async ({ apiVersion, kind, name, uid }: OwnerReference): Promise<readonly OwnerReference[]> => {
     const { group } = parseApiVersion(apiVersion);
-    const resource = isCustomGroup(group) ? await client.discovery.preferred({ group, kind }, signal) : undefined;
+    const resource = isCustomResource({ group, kind })
+      ? await client.discovery.preferred({ group, kind }, signal)
+      : undefined;
     if (resource === undefined) return [];
     const options = { fieldSelector: `metadata.name=${name}`, metadataOnly: true, signal, once: true };
     const place = resource.namespaced ? { namespace: ref.namespace } : {};
