@@ -302,6 +302,7 @@ export class DirectorySource implements Source {
       role,
       environments: this.#selected,
       boundary: this.#boundary,
+      loadedAt: this.#mustReread ? undefined : (path) => this.#ledger.shownAt(path),
     });
     const now = this.#clock.monotonic();
     this.#scanMs = now - before;

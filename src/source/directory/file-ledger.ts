@@ -103,6 +103,11 @@ export class FileLedger {
     return this.#entries.values();
   }
 
+  /** The content that snapshots show for a file. */
+  shownAt(path: string): LoadedFile | undefined {
+    return this.#entries.get(path)?.shown;
+  }
+
   /** Files whose newest content is not in snapshots yet. */
   get unsettled(): ReadonlySet<string> {
     return new Set([...this.#entries.values()].filter(({ isUnsettled }) => isUnsettled).map(({ path }) => path));

@@ -14,6 +14,7 @@ import {
   ruleFor,
 } from "./file-rules.ts";
 import { type DirectoryEntry, FileError, type FileStat, type FileSystem } from "./file-system.ts";
+import type { LoadedFile } from "./load-file.ts";
 import { scanTree, statOfTree } from "./package-tree.ts";
 import type { ScannedFile, ScanResult, WatchTarget } from "./scan-result.ts";
 
@@ -35,6 +36,8 @@ export interface ScanScope {
   readonly environments?: readonly string[] | "all";
   /** The folder that the references of kustomizations may not leave. It contains the root. Default: the root. */
   readonly boundary?: string | undefined;
+  /** The last reading of a file, which spares reading an unchanged descriptor again. Default: none. */
+  readonly loadedAt?: ((path: string) => LoadedFile | undefined) | undefined;
 }
 
 interface PendingLink {
@@ -48,6 +51,7 @@ class Scan {
   readonly #root: string;
   readonly #role: DirectoryRole;
   readonly #selected: readonly string[] | "all";
+  readonly #loadedAt: ScanScope["loadedAt"];
   readonly #files: Map<string, ScannedFile> = new Map();
   readonly #ignored: IgnoredFile[] = [];
   readonly #targets: Map<string, WatchTarget> = new Map();
@@ -64,7 +68,9 @@ class Scan {
   #exclusion: { readonly root: string; readonly patterns: string; readonly paths: string[] } | undefined;
   #hasRaced = false;
 
-  constructor(fileSystem: FileSystem, root: string, { role = "addons", environments = [], boundary }: ScanScope) {
+  constructor(fileSystem: FileSystem, root: string, scope: ScanScope) {
+    const { role = "addons", environments = [], boundary, loadedAt } = scope;
+    this.#loadedAt = loadedAt;
     this.#boundary = boundary ?? root;
     this.#role = role;
     this.#selected = environments;
@@ -227,7 +233,8 @@ class Scan {
     const descriptor = path === "" ? undefined : entries.find(({ name }) => name === DESCRIPTOR_FILE);
     if (descriptor === undefined || this.#role === "overrides" || isEnvironmentPath(path)) return entries;
     this.#packages.push(`${path}/`);
-    const isRendered = packageNeedsPrograms(this.#fileSystem, `${real}/${DESCRIPTOR_FILE}`);
+    const loaded = this.#loadedAt?.(`${path}/${DESCRIPTOR_FILE}`);
+    const isRendered = packageNeedsPrograms(this.#fileSystem, `${real}/${DESCRIPTOR_FILE}`, loaded);
     if (isRendered === undefined || !(isRendered || this.#role === "overridden")) return entries;
     const [own, folders] = [scanTree(this.#fileSystem, real), { folder: real, boundary: this.#boundary }];
     const listing = { ...folders, fileSystem: this.#fileSystem, addons: this.#realRoot };

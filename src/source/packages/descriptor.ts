@@ -340,6 +340,15 @@ export function parseDescriptor(source: string | Uint8Array): ParsedDescriptor {
   return typeof source === "string" ? parseText(source) : parseLatin1(Buffer.from(source).toString("latin1"));
 }
 
+const parsedFiles = new WeakMap<Uint8Array, ParsedDescriptor>();
+
+/** Like {@link parseDescriptor}, for the bytes of a loaded file, which never change. They are parsed once, however many there are. */
+export function parseLoadedDescriptor(bytes: Uint8Array): ParsedDescriptor {
+  const parsed = parsedFiles.get(bytes) ?? parseDescriptor(bytes);
+  parsedFiles.set(bytes, parsed);
+  return parsed;
+}
+
 function parse(source: string | Uint8Array): ParsedDescriptor {
   const documents = [...readDocuments(source)];
   const document = documents.find(isMeant);

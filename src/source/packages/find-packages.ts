@@ -9,7 +9,7 @@ import { FileError } from "../directory/file-system.ts";
 import { isTree, type LoadedTree, type PackageFiles } from "../directory/package-tree.ts";
 import type { ValuesLayer } from "./chart-values.ts";
 import type { Descriptor } from "./descriptor.ts";
-import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseDescriptor } from "./descriptor.ts";
+import { DESCRIPTOR_ANNOTATIONS, needsPrograms, type ParsedDescriptor, parseLoadedDescriptor } from "./descriptor.ts";
 import { foldersAbove, isInFolder } from "./folders.ts";
 import { digestsOfManifests, digestsOfTree, type InputDigests } from "./input-digest.ts";
 import { readKustomization } from "./kustomization-files.ts";
@@ -122,7 +122,7 @@ function packageIn(
   { known, edit }: { readonly known: ReadonlyMap<string, string>; readonly edit: DescriptorEditor },
 ): FoundPackage | undefined {
   const [knownAs, file] = [known.get(folder), snapshot.nested?.get(`${folder}/${DESCRIPTOR_FILE}`)];
-  const parsed = file?.bytes === undefined ? undefined : parseDescriptor(file.bytes);
+  const parsed = file?.bytes === undefined ? undefined : parseLoadedDescriptor(file.bytes);
   if (parsed?.kind === "invalid") {
     // A likely name identifies a renamed package. Ignore it in a copy, so that the copy does not fail the original.
     const isCopy = [...known].some(([other, name]) => name === parsed.likelyName && mayHaveFiles(snapshot, other));
