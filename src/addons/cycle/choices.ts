@@ -8,6 +8,7 @@ import {
   type State,
   tasksOf,
 } from "../decide/index.ts";
+import { SteadyAddons } from "./steady-addons.ts";
 
 type Items = readonly (readonly [string, Item])[];
 
@@ -16,6 +17,8 @@ type Items = readonly (readonly [string, Item])[];
  * only if the state, a request, the files or a verdict changes.
  */
 export class Choices {
+  /** They outlast a {@link reset}. */
+  readonly steady: SteadyAddons = new SteadyAddons();
   readonly #choices: Map<string, Choice> = new Map();
   #indexed: { readonly inventory: State["inventory"]; readonly items: ReadonlyMap<string, Items> } | undefined;
   /** Undefined until all add-ons have been looked at. */
@@ -49,10 +52,13 @@ export class Choices {
   }
 
   of(situation: Situation, name: string): Choice | undefined {
-    const subject = named(situation.state, name);
-    const choice = subject && (this.#choices.get(name) ?? choose(situation, subject));
-    if (choice !== undefined) this.#choices.set(name, choice);
     this.#isTouched = false;
+    const subject = named(situation.state, name);
+    const known = subject && this.#choices.get(name);
+    if (subject === undefined || known !== undefined) return known;
+    const choice = choose(situation, subject);
+    this.#choices.set(name, choice);
+    this.steady.note(situation, subject, choice);
     return choice;
   }
 

@@ -66,7 +66,7 @@ export class CurrentView implements SetView {
   #inputs: readonly unknown[] = [];
   #events = 0;
   #situation: Situation | undefined;
-  #requested: Requests | undefined;
+  #requested: { readonly inputs: readonly unknown[]; readonly requests: Requests } | undefined;
 
   constructor(ports: ViewPorts) {
     this.#ports = ports;
@@ -128,7 +128,7 @@ export class CurrentView implements SetView {
 
   get situation(): Situation {
     this.#refresh();
-    this.#situation ??= this.#builder.build(this.#given, this.#requests());
+    this.#situation ??= { ...this.#builder.build(this.#given, this.#requests()), isSteady: this.#choices.steady.has };
     return this.#situation;
   }
 
@@ -269,7 +269,6 @@ export class CurrentView implements SetView {
     const inputs = [state, isPreview, isUnstored, this.error, this.#given, nodes?.entries, term(), counts.reports];
     if (!haveSameItems(inputs, this.#inputs)) {
       this.#inputs = inputs;
-      this.#requested = undefined;
       this.#choices.reset();
     } else if (counts.events !== this.#events) this.#choices.touch();
     else return;
@@ -277,8 +276,12 @@ export class CurrentView implements SetView {
     this.#situation = undefined;
   }
 
+  /** They keep their identity until the control ConfigMap changes, or a pause expires. */
   #requests(): Requests {
-    this.#requested ??= requestsOf(this.control, this.#ports.clock.now());
-    return this.#requested;
+    const now = this.#ports.clock.now();
+    const inputs = [this.control, ...this.control.pauses.filter(({ until }) => until > now)];
+    if (this.#requested === undefined || !haveSameItems(inputs, this.#requested.inputs))
+      this.#requested = { inputs, requests: requestsOf(this.control, now) };
+    return this.#requested.requests;
   }
 }

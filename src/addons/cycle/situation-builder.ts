@@ -134,7 +134,7 @@ export class SituationBuilder {
     const { state } = this.#ports.keeper;
     if (source === undefined) return undefined;
     const { offers } = this.#ports.parts().packages;
-    const inputs = [source, state.generation, state.digest, ...offers.values()];
+    const inputs = [source, state.generation, state.digest, offers];
     if (this.#files !== undefined && haveSameItems(inputs, this.#files.inputs)) return this.#files.files;
     const [before, files] = [this.#files?.files, this.#builder.build({ source, offered, packages: offers }, state)];
     const hasOtherValues = files !== undefined && before?.digest === files.digest && before.content !== files.content;
