@@ -10,8 +10,17 @@ const REFERENCE = /^\w[\w./:@-]*$/;
  */
 const COMPLETE_REFERENCE = /\/[^/]*[:@]/;
 
+/** Cached, because each status asks about every object. */
+const knownImages = new WeakMap<ManifestObject, readonly string[]>();
+
 /** The images of an object's containers and image volumes, and the `image` fields of a custom resource. */
 export function imagesOf(manifest: ManifestObject): readonly string[] {
+  const images = knownImages.get(manifest) ?? findImages(manifest);
+  knownImages.set(manifest, images);
+  return images;
+}
+
+function findImages(manifest: ManifestObject): readonly string[] {
   const { kind } = manifest;
   // The kind comes first, because a daemon has to decompress a CRD's body.
   if (kind === "CustomResourceDefinition" || !manifest.body.includes('"image"')) return [];

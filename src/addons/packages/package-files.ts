@@ -6,13 +6,14 @@ import {
   type ManifestSnapshot,
   protectionsOf,
 } from "../../manifest/index.ts";
-import { type Digest, digestOf, PRUNE_ANNOTATION } from "../../object/index.ts";
+import { type Digest, digestOf, equalJson, haveSameItems, PRUNE_ANNOTATION } from "../../object/index.ts";
 import {
   type FoundPackage,
   findPackages,
   namedObjects,
   namesOnlyOtherGroups,
   protectsObject,
+  referencesOf,
   renderManifests,
 } from "../../source/index.ts";
 import { type Addon, renderOf, type Settings, type Source } from "../decide/index.ts";
@@ -93,20 +94,25 @@ export class PackageFiles {
   /** It is the same map, with the same entries, for as long as nothing changes. */
   get offers(): ReadonlyMap<string, Offer> {
     const before = this.#offers;
-    const entries = [...this.#byName].map(([name, written]) => {
+    const offerOf = (written: FoundPackage): Offer => {
       const found = this.resolve(written);
-      const offer = this.#offerOf.get(found) ?? this.#offer(found, written, before.get(name));
-      this.#offerOf.set(found, offer);
-      return [name, offer] as const;
-    });
-    if (entries.length !== before.size || entries.some(([name, offer]) => before.get(name) !== offer))
-      this.#offers = new Map(entries);
+      const known = this.#offerOf.get(found);
+      const offer = known ?? this.#offer(found, written, before.get(nameOf(written)));
+      if (known === undefined) this.#offerOf.set(found, offer);
+      return offer;
+    };
+    const packages = [...this.#byName.values()];
+    if (packages.length !== before.size || packages.some((each) => before.get(nameOf(each)) !== offerOf(each)))
+      this.#offers = new Map(packages.map((each) => [nameOf(each), offerOf(each)]));
     return this.#offers;
   }
 
   /** Takes the packages of a snapshot. If there are overrides, pass the overridden packages as `found`. */
   async take(snapshot: ManifestSnapshot, signal: AbortSignal, found?: readonly FoundPackage[]): Promise<void> {
-    const packages = found ?? findPackages(snapshot, this.known);
+    const before = new Map(this.#written.map((each) => [each.folder, each]));
+    const packages = (found ?? findPackages(snapshot, this.known)).map((each) =>
+      unlessSame(each, before.get(each.folder)),
+    );
     await this.#values.add(packages, signal);
     this.#written = packages;
     // If two packages have the same name, the first one counts.
@@ -124,12 +130,14 @@ export class PackageFiles {
   resolve(written: FoundPackage): ResolvedPackage {
     const { state, control } = this.#ports.view;
     const addon = state.addons.get(nameOf(written));
+    const before = this.#resolutions.get(written);
+    const hasSameRenders = before !== undefined && before.renders === addon?.renders;
+    if (hasSameRenders && referencesOf(written).length === 0) return before.found;
     const refresh = control.packages?.get(nameOf(written))?.refresh;
     const latest = addon && (renderOf(addon, addon.next) ?? lastRender(addon));
     const isRefreshing = refresh !== undefined && refresh !== addon?.refreshed && refresh !== latest?.refresh;
     const withValues = this.#values.resolve(written, isRefreshing ? undefined : latest?.details?.optionalValues);
-    const before = this.#resolutions.get(written);
-    if (before?.withValues === withValues && before.renders === addon?.renders) return before.found;
+    if (hasSameRenders && before.withValues === withValues) return before.found;
     const found = withValues.kind === "valid" ? withStoredInput(withValues, addon) : withValues;
     this.#resolutions.set(written, { withValues, renders: addon?.renders, found });
     return found;
@@ -188,6 +196,19 @@ export class PackageFiles {
       keys.filter((key, at) => active[at] && (isProtected(active[at]) || isStillProtected(key, active[at]))),
     );
   }
+}
+
+/** An unchanged package keeps its identity, and with it all that was derived from it. */
+function unlessSame(found: FoundPackage, before: FoundPackage | undefined): FoundPackage {
+  if (found.kind !== "valid" || before?.kind !== "valid") return found;
+  const partsOf = ({ files, annotations: _, unread: __, ...others }: typeof found): readonly unknown[] => [
+    ...Object.values(others),
+    ...files,
+  ];
+  const isSame =
+    haveSameItems(partsOf(found), partsOf(before)) &&
+    equalJson([found.annotations, found.unread], [before.annotations, before.unread]);
+  return isSame ? before : found;
 }
 
 /** A problem with its place, on one line. */

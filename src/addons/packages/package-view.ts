@@ -3,7 +3,7 @@
 import { UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
 import type { HookRun, Render } from "../../history/index.ts";
 import type { ManifestObject, Problem } from "../../manifest/index.ts";
-import { groupVersionKindOf, haveSameItems, type ObjectRef } from "../../object/index.ts";
+import { groupVersionKindOf, type ObjectRef } from "../../object/index.ts";
 import {
   chartOfPackage,
   type FoundPackage,
@@ -22,6 +22,7 @@ import {
   isChanging,
   isRefreshPending,
   isRejected,
+  type Named,
   owesHooks,
   pinOf,
   renderOf,
@@ -224,6 +225,11 @@ function startedHook(facts: PackageFacts): ObjectRef | undefined {
   return { group, kind, namespace: hook.namespace ?? render?.namespace ?? "", name: hook.name };
 }
 
+/** Only a hook, or the render of a chart, suspends writes. */
+export function maySuspend({ addon }: Named): boolean {
+  return addon.attempt !== undefined || activeRender(addon)?.details?.chart !== undefined;
+}
+
 /** Undefined if none of the package's writes wait. */
 export function suspensionOf(facts: PackageFacts): Suspension | undefined {
   const { addon, ports, name } = facts;
@@ -312,10 +318,4 @@ function namespaceWarnings({ addon, name, ports }: PackageFacts): readonly strin
       ? `the Namespace ${active?.namespace} was recreated after the hooks had run: run keelson refresh ${name} to run the install hooks again`
       : `${lost.doubt}: restore the rest, or the next upgrade needs a confirmation`,
   ];
-}
-
-/** An unchanged view keeps its identity. */
-export function unlessEqual(view: PackageView, before: PackageView | undefined): PackageView {
-  const summary = (each: PackageView): string => JSON.stringify({ ...each, objects: [] });
-  return before && haveSameItems(before.objects, view.objects) && summary(before) === summary(view) ? before : view;
 }

@@ -25,7 +25,8 @@ import { hasOtherValues } from "./live-values.ts";
 import { NewWebhooks } from "./new-webhooks.ts";
 import { nameOf, type Offer, PackageFiles, type ResolvedPackage } from "./package-files.ts";
 import { droppedAfterPause, type PackagePlan, type Planned, planOf } from "./package-plan.ts";
-import { type PackageFacts, type Suspension, suspensionOf, unlessEqual, viewOf } from "./package-view.ts";
+import { maySuspend, type PackageFacts, type Suspension, suspensionOf } from "./package-view.ts";
+import { PackageViews } from "./package-views.ts";
 import { passwordsOf } from "./passwords.ts";
 import type { PackagesPorts } from "./ports.ts";
 import { namespaceStep } from "./recreated-namespace.ts";
@@ -43,10 +44,6 @@ const SETTLED_APIS_MS = 60_000;
 const WAIT_MS = 200;
 /** The check interval when idle. Short enough to warn about an expiring certificate. */
 const IDLE_MS = 3_600_000;
-const AWAITS_INSTALLATIONS = {
-  state: "rendering",
-  message: "its new webhooks wait for the packages that are being installed",
-} as const;
 
 /** The packages of an add-on set. It tells the life cycle what their files offer, and carries out the tasks that follow. */
 export class Packages {
@@ -65,7 +62,7 @@ export class Packages {
   readonly #renders: RenderSteps;
   readonly #webhooks: NewWebhooks;
   #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
-  #views: readonly PackageView[] = [];
+  readonly #views: PackageViews = new PackageViews();
   #jobs: ReadonlyMap<string, HookJob> = new Map();
   /** Whether a hook has waited for objects or files in the last {@link run}. */
   #isWaiting = false;
@@ -106,15 +103,10 @@ export class Packages {
    */
   get views(): readonly PackageView[] {
     const waiting = new Set(Array.from(this.withheld, (key) => this.#ports.view.state.inventory.get(key)?.addon));
-    const before = new Map(this.#views.map((view) => [view.folder, view]));
-    const views = this.#files.written.map((written) => {
-      const [name, found] = [nameOf(written), this.#files.resolve(written)];
-      const own = viewOf(written, this.#factsOf(name, found));
-      const view = waiting.has(name) && own.state !== "failed" ? { ...own, ...AWAITS_INSTALLATIONS } : own;
-      return this.#files.foundOf(name) === found ? view : { ...view, objects: [] };
+    return this.#views.of(this.#files.written, (written) => {
+      const facts = this.#factsOf(nameOf(written), this.#files.resolve(written));
+      return { facts, isWaiting: waiting.has(facts.name), isFirst: this.#files.foundOf(facts.name) === facts.found };
     });
-    this.#views = views.map((view) => unlessEqual(view, before.get(view.folder)));
-    return this.#views;
   }
 
   /** No package is in the directory, and none is stored. */
@@ -150,7 +142,7 @@ export class Packages {
 
   /** The packages whose writes wait, for a hook or a refresh. */
   get suspensions(): ReadonlyMap<string, Suspension> {
-    const entries = this.#all.flatMap(({ name }) => {
+    const entries = this.#all.filter(maySuspend).flatMap(({ name }) => {
       const found = this.#files.foundOf(name) ?? { kind: "invalid", name, folder: "", input: "", problems: [] };
       const suspension = suspensionOf(this.#factsOf(name, found));
       return suspension === undefined ? [] : [[name, suspension] as const];

@@ -23,7 +23,7 @@ export function loadCommit(commit: string, ...[modules, globals]: Parameters<typ
     const input = execFileSync("git", ["archive", commit, "src", ...(hasEntry ? [ENTRY] : [])], { maxBuffer: 2 ** 27 });
     execFileSync("tar", ["-x", "-C", root], { input });
     if (!hasEntry) addEntry(root);
-    return loadProgram(modules, globals, root);
+    return loadProgram(modules, globals, join(root, ENTRY));
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -55,10 +55,10 @@ export const PROGRAM_URL = "file:///keelson/program.js";
 export function loadProgram(
   modules: Readonly<Record<string, unknown>> = {},
   globals: Readonly<Record<string, unknown>> = {},
-  root = ".",
+  entryPoint: string = ENTRY,
 ): Program {
   const { outputFiles } = buildSync({
-    entryPoints: [`${root}/${ENTRY}`],
+    entryPoints: [entryPoint],
     bundle: true,
     platform: "node",
     format: "cjs",

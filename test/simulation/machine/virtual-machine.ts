@@ -57,8 +57,8 @@ export class VirtualMachine implements Machine {
   #random: () => number = generator(0);
   readonly #builds = new Map<string, Program | undefined>();
 
-  constructor() {
-    this.program = loadProgram(this.#modules(), this.#globals());
+  constructor(entryPoint?: string) {
+    this.program = loadProgram(this.#modules(), this.#globals(), entryPoint);
   }
 
   programAt(commit: string): Program | undefined {
