@@ -4,10 +4,10 @@ import type { ManifestObject } from "../manifest/index.ts";
 import { equalJson, type JsonObject, stringifyJson } from "../object/index.ts";
 import {
   type ChartVersion,
-  chartFolder,
   chartValues,
   chartVersionOf,
   type Descriptor,
+  filesOfChart,
   isBlankFile,
   isFromCrds,
   isMacMetadata,
@@ -182,7 +182,7 @@ export async function loadChart({ chart: written, tree }: ChartPackage, workspac
     const chart = chartVersionOf(files.get("Chart.yaml"));
     return { chart, base: chart.name, files, archive };
   }
-  const loadable = [...chartFolder(tree, path)].filter(([file]) => !isMacMetadata(file));
+  const loadable = [...filesOfChart(tree, path)].filter(([file]) => !isMacMetadata(file));
   const files = new Map(loadable.map(([file, { read }]) => [file, read()]));
   return { chart: chartVersionOf(files.get("Chart.yaml")), base: path, files };
 }

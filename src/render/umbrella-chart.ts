@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { documentsOf } from "../manifest/index.ts";
 import { fieldOf } from "../object/index.ts";
-import { chartFolder, isStrayFile, readChartArchive, type ValidPackage, withSubcharts } from "../source/index.ts";
+import { filesOfChart, isStrayFile, readChartArchive, type ValidPackage, withSubcharts } from "../source/index.ts";
 
 /**
  * The annotation for the URL that a chart was downloaded from: `https://HOST/PATH/CHART` or `oci://HOST/PATH/CHART`. The
@@ -30,7 +30,7 @@ export function umbrellaFiles({ descriptor: { metadata, spec }, tree = new Map()
   const files: Files =
     archive === undefined
       ? new Map(
-          [...chartFolder(tree, path)].flatMap(([name, file]) => (isStrayFile(name) ? [] : [[name, file.read()]])),
+          [...filesOfChart(tree, path)].flatMap(([name, file]) => (isStrayFile(name) ? [] : [[name, file.read()]])),
         )
       : readChartArchive(archive, spec.chart);
   if (![...files.keys()].some((name) => name.startsWith("charts/"))) return undefined;

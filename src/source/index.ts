@@ -45,6 +45,7 @@ export { type LocalCommit, readLocalCommit } from "./git/local-commit.ts";
 export { isGitPath, parseGitReference } from "./git/reference.ts";
 export { workingTreeOf } from "./git/working-tree.ts";
 export { readChartArchive, withSubcharts } from "./packages/chart-archive.ts";
+export { chartDependencies, fits, isExact, textsOfYaml } from "./packages/chart-dependencies.ts";
 export { chartFolder, isStrayFile } from "./packages/chart-folder.ts";
 export { withRegistry } from "./packages/chart-registry.ts";
 export { chartValues, mergeValues, withUnsetValues } from "./packages/chart-values.ts";
@@ -78,6 +79,7 @@ export {
   unreadFiles,
 } from "./packages/named-paths.ts";
 export { ownReleaseName, type ReleaseRef, releaseOf } from "./packages/release.ts";
+export { filesOfChart } from "./packages/shared-chart.ts";
 export { type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";

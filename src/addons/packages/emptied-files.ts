@@ -19,7 +19,9 @@ import {
  * @throws KeelsonError `InvalidTemplate`
  */
 export function rejectEmptiedFiles(active: Render, { tree = new Map(), descriptor: { spec } }: ValidPackage): void {
-  const relative = (file: string): string => posix.relative(active.folder, file);
+  // The files of a shared chart are above the add-on directory, which must not be taken for the root.
+  const deep = (path: string): string => posix.join("/_".repeat(64), path);
+  const relative = (file: string): string => posix.relative(deep(active.folder), deep(file));
   const origins = new Set([...active.objects, ...active.hooks].map(({ origin }) => relative(origin.file)));
   const top = posix.join(spec.chart ?? "", "Chart.yaml").replace(/Chart\.yaml$/, "");
   const templates = [...origins].map((path) => fileOfTemplate(tree, top, path));

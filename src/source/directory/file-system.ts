@@ -59,8 +59,8 @@ export interface WatchCallbacks {
  * 4 µs when synchronous and three times as long through the thread pool. Every method throws {@link FileError}.
  */
 export interface FileSystem {
-  /** Tells a source that fetches on demand that all files below a folder are needed. */
-  needs?(folder: string): void;
+  /** Tells a source that fetches on demand which files below a folder are needed. */
+  needs?(folder: string, which: "all" | "resources"): void;
   list(directory: string): readonly DirectoryEntry[];
   /** Follows symlinks; undefined if the path does not exist. */
   stat(path: string): FileStat | undefined;

@@ -65,7 +65,7 @@ function resourcesOf(entry: PlainFolder, listing: Listing, directories: Map<stri
     read: (path) => fileSystem.read(posix.join(root, path), MAX_FILE_BYTES).bytes,
     list(path) {
       const folder = posix.join(root, path);
-      fileSystem.needs?.(folder);
+      fileSystem.needs?.(folder, "resources");
       const stat = fileSystem.stat(folder);
       if (stat?.kind !== "directory" || refusalOf(fileSystem.realPath(folder), boundary) !== undefined)
         throw invalid(`${posix.relative(from, folder)} is no folder of the source: restore it, or remove the entry`);

@@ -192,6 +192,24 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
     );
   });
 
+  it("reads all files of a shared chart and of its file:// dependency, as a checkout does", async () => {
+    const repository = new TestRepository();
+    const chart = {
+      "web/Chart.yaml": "{name: web, version: 1.0.0, dependencies: [{name: lib, repository: 'file://../lib'}]}",
+      "web/templates/_helpers.tpl": "a",
+      "lib/Chart.yaml": "{name: lib, version: 1.0.0}",
+      "lib/files/note.txt": "a",
+    };
+    repository.commit({ "addons/site/keelson.yaml": descriptor({ chart: "../../web" }), ...chart, "other/a.txt": "a" });
+
+    const snapshot = await repository.source().load(signal);
+
+    const [found] = findPackages(snapshot);
+    const paths = Object.keys(chart).map((path) => `../../${path}`);
+    expect(found?.kind === "valid" && [...(found.tree?.keys() ?? [])].sort()).toEqual(paths.sort());
+    expect(snapshot.contentDigest).toBe(await digestOfDirectory(join(repository.work, "addons"), {}, signal));
+  });
+
   it("gives a kustomization the files of the commit that it names, as a checkout does", async () => {
     const repository = withBase();
     const source = repository.source();

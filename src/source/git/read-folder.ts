@@ -3,6 +3,7 @@ import { type Content, FileTree, fileSystemOf, type Member, quote, TREE_ROOT } f
 import { invalid, LIMITS, tooLarge, tooManyEntries } from "../artifact/manifest.ts";
 import { requireAddons } from "../artifact/require-addons.ts";
 import type { ScratchFile } from "../artifact/scratch-file.ts";
+import type { FileSystem } from "../directory/file-system.ts";
 import { scanDirectory } from "../directory/scan.ts";
 import { CommitTree, type Entry } from "./commit-tree.ts";
 import type { GitRunner } from "./workspace.ts";
@@ -86,21 +87,21 @@ interface Reading {
 /** Only a scan shows which other files the kustomizations name, and each of these may name more. */
 async function addSharedFiles(tree: FileTree, { workspace, listing, folder, output, added }: Reading): Promise<void> {
   const [fileSystem, root, prefix] = [fileSystemOf(() => tree), posix.join(TREE_ROOT, folder), `${folder}/`];
-  const listed = [folder];
+  const listed = { all: [folder], resources: [folder] };
   while (folder !== "") {
-    const needed: string[] = [];
-    const needs = (path: string): void => void needed.push(posix.relative(TREE_ROOT, path));
+    const needed: (readonly [string, keyof typeof listed])[] = [];
+    const needs: FileSystem["needs"] = (path, which) => void needed.push([posix.relative(TREE_ROOT, path), which]);
     const missing: string[] = [];
     tree.onMissing = (path) => missing.push(path);
     scanDirectory({ ...fileSystem, needs }, root, { boundary: TREE_ROOT });
     tree.onMissing = undefined;
     const found = [...(await listing.take(missing.filter((path) => !path.startsWith(prefix))))];
-    for (const path of needed) {
-      if (listed.some((each) => each === "" || `${path}/`.startsWith(`${each}/`))) continue;
-      listed.push(path);
-      found.push(
-        ...(await listing.below(path)).filter((each) => each.mode === SUBMODULE || MAY_BE_RESOURCE.test(each.path)),
-      );
+    for (const [path, which] of needed) {
+      if (listed[which].some((each) => each === "" || `${path}/`.startsWith(`${each}/`))) continue;
+      listed[which].push(path);
+      const isNeeded = (each: Entry): boolean =>
+        which === "all" || each.mode === SUBMODULE || MAY_BE_RESOURCE.test(each.path);
+      found.push(...(await listing.below(path)).filter(isNeeded));
     }
     const named = found.filter(({ path }) => !added.has(path) && added.add(path));
     if (named.length === 0) break;

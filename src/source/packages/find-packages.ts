@@ -17,6 +17,7 @@ import { namedFiles } from "./named-manifests.ts";
 import { objectsNamedIn } from "./named-objects.ts";
 import { isSharedPath, kustomizationIn, sharedValuesFiles, unusablePaths } from "./named-paths.ts";
 import { releaseConflict } from "./release-conflict.ts";
+import { sharedChartOf } from "./shared-chart.ts";
 import { describeUnreadManifest, unreadManifests } from "./unread-manifests.ts";
 
 /** A package folder, with the result of reading its files. */
@@ -225,7 +226,9 @@ function packageOfTree(
   ]);
   if (!isTree(entry)) return unsettled;
   const values = sharedValuesFiles(descriptor.spec.valuesFiles);
-  const isOwn = (path: string): boolean => (isSharedPath(path) ? values.includes(path) : path !== DESCRIPTOR_FILE);
+  const hasSharedChart = sharedChartOf(descriptor.spec.chart) !== undefined;
+  const isOwn = (path: string): boolean =>
+    isSharedPath(path) ? hasSharedChart || values.includes(path) : path !== DESCRIPTOR_FILE;
   const own = new Map([...entry.members].filter(([path]) => isOwn(path)));
   const problems = unusablePaths(descriptor, own, entry.shared?.refused).map(({ field, message }) =>
     packageProblem(folder, { line: lineOf(field), message }),

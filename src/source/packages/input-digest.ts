@@ -9,12 +9,13 @@ import { FileError } from "../directory/file-system.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import { variablesOf } from "../variables/package-variables.ts";
 import { readChartArchive, withSubcharts } from "./chart-archive.ts";
-import { chartFolder, HELMIGNORE, isStrayFile } from "./chart-folder.ts";
+import { HELMIGNORE, isStrayFile } from "./chart-folder.ts";
 import { chartValues } from "./chart-values.ts";
 import { type Descriptor, substitutes } from "./descriptor.ts";
 import { kustomizationFiles } from "./kustomization-files.ts";
 import { kustomizationIn, manifestPaths } from "./named-paths.ts";
 import { ownReleaseName } from "./release.ts";
+import { filesOfChart } from "./shared-chart.ts";
 
 /** The two digests of a package's files. */
 export interface InputDigests {
@@ -136,7 +137,7 @@ function chartOf(
       ? digestOfYaml
       : digestOfText;
   };
-  return [...chartFolder(tree, path)]
+  return [...filesOfChart(tree, path)]
     .filter(([file]) => file !== HELMIGNORE && !isOmitted(file))
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { DESCRIPTOR_FILE, ruleFor } from "../directory/file-rules.ts";
 import type { PackageFiles } from "../directory/package-tree.ts";
 import type { Descriptor } from "./descriptor.ts";
+import { missingDependencies, sharedChartOf } from "./shared-chart.ts";
 
 const KUSTOMIZATIONS = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
@@ -36,7 +37,8 @@ export function kustomizationIn(files: Pick<PackageFiles, "has">, folder: string
 
 /** Whether a descriptor names a file, or a folder that contains it. Its kustomization is not considered. */
 export function isNamedBy({ spec }: Descriptor, path: string): boolean {
-  const written = [spec.chart ?? [], spec.manifests ?? [], spec.valuesFiles ?? [], patchFiles(spec)].flat();
+  const chart = sharedChartOf(spec.chart) === undefined ? spec.chart : "charts";
+  const written = [chart ?? [], spec.manifests ?? [], spec.valuesFiles ?? [], patchFiles(spec)].flat();
   return written.map((each) => pathInPackage(each)).some((each) => each === "." || `${path}/`.startsWith(`${each}/`));
 }
 
@@ -84,7 +86,7 @@ function patchFiles({ patches = [] }: Descriptor["spec"]): readonly string[] {
 
 /** Checks the paths in a descriptor. Returns the field and an error message for each path that cannot be used. */
 export function unusablePaths(
-  { spec }: Descriptor,
+  { metadata, spec }: Descriptor,
   files: PackageFiles,
   refused: ReadonlyMap<string, string> = new Map(),
 ): readonly { readonly field: readonly (string | number)[]; readonly message: string }[] {
@@ -99,6 +101,13 @@ export function unusablePaths(
     if (files.has(posix.join(path, "Chart.yaml"))) return undefined;
     const advice = path.endsWith(".tgz") ? "check that no .gitignore hides it, or download" : "download";
     return `is neither an archive nor a folder with a Chart.yaml in the package: ${advice} the chart with keelson add`;
+  };
+  const sharedChart = (path: string): string | undefined => {
+    if (!files.has(`${path}/Chart.yaml`))
+      return refused.get(`${path}/Chart.yaml`) ?? "is not a folder with a Chart.yaml: restore it, or correct the name";
+    const [missing] = missingDependencies(files, path);
+    const named = [missing?.name, missing?.version ?? []].flat().join(" ");
+    return missing && `needs the chart ${named}, which the package lacks: run keelson add ${metadata.name}`;
   };
   const kustomization = (path: string): string | undefined =>
     kustomizationIn(files, path) === undefined ? "is not a folder with a kustomization.yaml" : undefined;
@@ -122,7 +131,8 @@ export function unusablePaths(
     const path = written.includes("://") ? undefined : pathInPackage(written);
     const [outside] = field[0] === "valuesFiles" ? sharedValuesFiles([written]) : [];
     const ofOwn = path === undefined ? "is not inside the package: copy it into the package's folder" : check(path);
-    const error = outside === undefined ? ofOwn : shared(outside);
+    const outsideChart = field[0] === "chart" ? sharedChartOf(written) : undefined;
+    const error = outsideChart ? sharedChart(outsideChart) : outside ? shared(outside) : ofOwn;
     return error === undefined ? [] : [{ field: ["spec", ...field], message: `${JSON.stringify(written)} ${error}` }];
   });
 }

@@ -76,6 +76,71 @@ describe.skipIf(LACKS_PROGRAMS)("a chart with a shared values file", () => {
   });
 });
 
+describe.skipIf(LACKS_PROGRAMS)("a shared chart", () => {
+  const chart = (name: string, version: string, dependencies: unknown[] = []): Files => ({
+    "Chart.yaml": JSON.stringify({ apiVersion: "v2", name, version, dependencies }),
+    "templates/a.yaml": configMap(name, `${version} {{ .Files.Get "note.txt" }}`),
+  });
+  const withDb = (version: string, more: Files = {}): string => {
+    const root = folderOf({
+      "site/keelson.yaml": descriptor({ chart: "../charts/web" }),
+      ...inFolder("charts/web", chart("web", "1.0.0", [{ name: "db", version, repository: "https://charts.test" }])),
+      ...more,
+    });
+    for (const each of ["1.2.0", "2.0.0"])
+      execFileSync(PROGRAMS.helm, ["package", folderOf(chart("db", each)), "-d", join(root, "site/charts")]);
+    return root;
+  };
+  const lock = (version: string): Files => ({
+    "charts/web/Chart.lock": JSON.stringify({ dependencies: [{ name: "db", version }] }),
+  });
+
+  it.each([
+    ["2.0.0", {}, "2.0.0"],
+    ["~1.2", {}, "1.2.0"],
+    [">=1.0.0, <3.0.0", lock("2.0.0"), "2.0.0"],
+    ["2.x", lock("1.2.0"), "2.0.0"],
+  ])("takes the dependency %s from the package", async (wanted, more, version) => {
+    expect(await rendered(withDb(wanted, more))).toContainEqual(["db", { v: `${version} ` }]);
+  });
+
+  it("fails if the package has no archive of the dependency's version", async () => {
+    expect(await rendered(withDb("2.0.1"))).toMatch(/needs the chart db 2.0.1.*run keelson add/);
+  });
+
+  it("reads all its files and its file:// dependencies, also from a bundle's files", async () => {
+    const root = folderOf({
+      "site/keelson.yaml": descriptor({ chart: "../charts/web" }),
+      ...inFolder("charts/web", chart("web", "1.0.0", [{ name: "lib", version: "1.x", repository: "file://../lib" }])),
+      ...inFolder("charts/lib", chart("lib", "1.0.0")),
+    });
+    const before = await inputOf(root);
+    writeFiles(root, { "charts/lib/note.txt": "added" });
+
+    expect(await inputOf(root)).not.toBe(before);
+    expect(await rendered(root)).toEqual(expect.arrayContaining([["lib", { v: "1.0.0 added" }]]));
+    expect((await load(root)).problems).toEqual([]);
+    expect(readDirectory(root).files.map(({ path }) => path)).toContain("charts/lib/note.txt");
+  });
+
+  it("may be the root of the repository", async () => {
+    const top = folderOf({ ...chart("web", "1.0.0"), "addons/site/keelson.yaml": descriptor({ chart: "../.." }) });
+    const input = async () => findPackages(await load(join(top, "addons"), { boundary: top }))[0]?.input;
+    const before = await input();
+    writeFiles(top, { "addons/other.txt": "a" });
+
+    expect(await rendered(join(top, "addons"), { boundary: top })).toEqual([["web", { v: "1.0.0 " }]]);
+    expect(await input()).toBe(before);
+  });
+
+  it.each([
+    ["../missing", "is not a folder with a Chart.yaml"],
+    ["../../web", "is outside the source"],
+  ])("is an error at %s", async (path, message) => {
+    expect(await rendered(folderOf({ "site/keelson.yaml": descriptor({ chart: path }) }))).toContain(message);
+  });
+});
+
 describe.skipIf(LACKS_PROGRAMS)("a kustomization with shared files", () => {
   it.each([
     "resources: [../../base/]\nnamePrefix: s-",

@@ -1,12 +1,13 @@
-// Finds the files outside a package that it refers to: values files, and what its kustomizations name, such as a base.
+// Finds the files outside a package that it refers to: a chart, values files, and what its kustomizations name, such as a base.
 import { posix } from "node:path";
 import { MAX_FILE_BYTES } from "../../manifest/index.ts";
 import { DESCRIPTOR_FILE, ENVIRONMENTS_FOLDER } from "../directory/file-rules.ts";
 import { FileError, type FileSystem } from "../directory/file-system.ts";
-import { exceededLimits, type ScannedTree } from "../directory/package-tree.ts";
-import { parseDescriptor } from "./descriptor.ts";
+import { exceededLimits, type ScannedTree, scanTree } from "../directory/package-tree.ts";
+import { type Descriptor, parseDescriptor } from "./descriptor.ts";
 import { readKustomization } from "./kustomization-files.ts";
 import { isKustomizationPath, isSharedPath, sharedValuesFiles } from "./named-paths.ts";
+import { localDependencies, sharedChartOf } from "./shared-chart.ts";
 
 type TreeFile = ScannedTree["files"][number];
 
@@ -37,10 +38,13 @@ export function withSharedFiles(fileSystem: FileSystem, tree: ScannedTree, folde
     }
   };
   const roots = tree.files.filter(({ path }) => isKustomizationPath(path));
-  const values = tree.files
-    .filter(({ path }) => path === DESCRIPTOR_FILE)
-    .flatMap((each) => valuesNamedBy(bytesOf(each)));
-  const mayLeave = values.length > 0 || roots.some((root) => MAY_LEAVE.test(Buffer.from(bytesOf(root)).toString()));
+  const descriptor = tree.files.find(({ path }) => path === DESCRIPTOR_FILE);
+  const spec = descriptor && specThatMayLeave(bytesOf(descriptor));
+  const [values, chart] = [sharedValuesFiles(spec?.valuesFiles), sharedChartOf(spec?.chart)];
+  const mayLeave =
+    values.length > 0 ||
+    chart !== undefined ||
+    roots.some((root) => MAY_LEAVE.test(Buffer.from(bytesOf(root)).toString()));
   if (tree.errors.length > 0 || !mayLeave) return tree;
   const found = new Map<string, TreeFile | string | undefined>(tree.files.map((file) => [file.path, file]));
   const get = (path: string): { size: number; derive: <T>(compute: (bytes: Uint8Array) => T) => T } | undefined => {
@@ -48,17 +52,46 @@ export function withSharedFiles(fileSystem: FileSystem, tree: ScannedTree, folde
     const file = found.get(path);
     return typeof file === "object" ? { size: file.stat.size, derive: (compute) => compute(bytesOf(file)) } : undefined;
   };
+  const directories = new Map(tree.directories);
+  const errors: ScannedTree["errors"][number][] = [];
+  const addChart = (path: string): void => {
+    if (!isSharedPath(path) || get(`${path}/Chart.yaml`) === undefined) return;
+    const scanned = scanChart(fileSystem, posix.join(folders.folder, path), folders);
+    for (const file of scanned.files) found.set(`${path}/${file.path}`, { ...file, path: `${path}/${file.path}` });
+    for (const [directory, stat] of scanned.directories) directories.set(directory, stat);
+    errors.push(...scanned.errors.map((error) => ({ ...error, path: `${path}/${error.path}` })));
+  };
+  if (chart !== undefined) for (const path of [chart, ...localDependencies(get, chart)]) addChart(path);
   for (const path of values) get(path);
   const lookup = { get, has: (path: string) => get(path) !== undefined, keys: () => [] };
   const resources = new Set(roots.flatMap(({ path }) => [...readKustomization(lookup, path).resources]));
   const files = [...found.values()].filter((file) => typeof file === "object");
   const refused = new Map([...found].flatMap(([path, why]) => (typeof why === "string" ? [[path, why]] : [])));
-  return { ...tree, files, errors: exceededLimits(files), shared: { resources, refused } };
+  return { ...tree, files, directories, errors: [...errors, ...exceededLimits(files)], shared: { resources, refused } };
 }
 
-function valuesNamedBy(descriptor: Uint8Array): readonly string[] {
+function specThatMayLeave(descriptor: Uint8Array): Descriptor["spec"] | undefined {
   const parsed = Buffer.from(descriptor).includes("..") ? parseDescriptor(descriptor) : undefined;
-  return parsed?.kind === "valid" ? sharedValuesFiles(parsed.descriptor.spec.valuesFiles) : [];
+  return parsed?.kind === "valid" ? parsed.descriptor.spec : undefined;
+}
+
+/** A chart at the root of a repository contains the package, and may contain the environments. It reads neither. */
+function scanChart(fileSystem: FileSystem, place: string, { folder, boundary }: Folders): ScannedTree {
+  const list: FileSystem["list"] = (directory) =>
+    fileSystem.list(directory).filter(({ name }) => {
+      const path = `${directory}/${name}`;
+      return !`${folder}/`.startsWith(`${path}/`) && refusalOf(path, boundary) === undefined;
+    });
+  try {
+    const root = fileSystem.realPath(place);
+    fileSystem.needs?.(root, "all");
+    const scanned = scanTree({ ...fileSystem, list }, root);
+    const stat = fileSystem.stat(root);
+    return { ...scanned, directories: new Map([...scanned.directories, ...(stat ? [[root, stat] as const] : [])]) };
+  } catch (error) {
+    if (!(error instanceof FileError)) throw error;
+    return { files: [], directories: new Map(), errors: [{ path: "", message: error.message }] };
+  }
 }
 
 /** Returns the file, or why it must not be used. Undefined if the path is missing or a folder. */
