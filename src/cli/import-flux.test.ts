@@ -314,8 +314,9 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
           path: "moves",
           namePrefix: "r-",
           kubeConfig: { secretRef: { name: "remote" } },
-          dependsOn: [{ name: "moves" }],
+          dependsOn: [{ name: "needed" }],
         }),
+        kustomization("needed", { path: "moves", namePrefix: "n-" }),
         kustomization("foreign", {
           path: "moves",
           namePrefix: "f-",
@@ -353,7 +354,7 @@ describe.skipIf(LACKS_FLUX)("importing Flux's Kustomizations", { timeout: 60_000
     expect(site.read("k3s/kustomization.yaml")).toContain("group: helm.cattle.io");
     expect(existsSync(join(site.clone, "addons/patched"))).toBe(false);
     expect(out).toContain("moves: it is suspended, but its package will be reconciled");
-    expect(out).toContain("Kustomization flux-system/remote stays with Flux and stops upgrading");
+    expect(out).toMatch(/needed .* is in the dependsOn of Kustomization flux-system\/remote, which stays/);
     expect(out).toContain("remove the Kustomization from Git, or its parent creates it again");
     expect(commandsIn(out).filter((each) => !each.startsWith("keelson"))).toEqual([
       "kubectl patch kustomization moves",

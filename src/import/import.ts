@@ -19,6 +19,7 @@ import { unlessForbidden, valueAt } from "./declaration.ts";
 import { withDuplicates } from "./duplicates.ts";
 import { type Context, type Entry, failed, idOfRelease } from "./entry.ts";
 import { excludeOthers } from "./exclude-others.ts";
+import { fluxDependents } from "./flux/left-with-flux.ts";
 import { type FluxRemains, fluxRemains } from "./flux/remains.ts";
 import { idOf } from "./helm/releases.ts";
 import { packageOfRelease } from "./helm/units.ts";
@@ -64,7 +65,11 @@ export async function importReleases(
     const dependencies = dependenciesOf(orderOf(prepared, selected));
     const entries = prepared.map((entry) => write(entry, dependencies, context));
     const earlier = await movedEarlier(context);
-    const held = holdsOf(entries, { dependencies, earlier }, context);
+    const held = holdsOf(
+      entries,
+      { dependencies, earlier, dependents: await fluxDependents(context.cluster) },
+      context,
+    );
     const results = entries.map((entry) => resultOf(entry, held.get(entry.id)));
     const units = results.filter((each): each is ImportedUnit => "kind" in each);
     const releases = results.filter((each) => !("kind" in each));
@@ -209,12 +214,16 @@ async function movedEarlier(context: Context): Promise<readonly string[]> {
 /** The entries that are the same as the cluster, but have to wait for another that does not move, each with the reason. */
 function holdsOf(
   entries: readonly Entry[],
-  known: { readonly dependencies: ReadonlyMap<string, Dependencies>; readonly earlier: readonly string[] },
+  known: {
+    readonly dependencies: ReadonlyMap<string, Dependencies>;
+    readonly earlier: readonly string[];
+    readonly dependents: ReadonlyMap<string, Entry["requires"]>;
+  },
   context: Context,
 ): ReadonlyMap<string, string> {
   const { idOfManager } = context;
   const owners = new Map(entries.flatMap(({ id, packages }) => packages.map(({ name }) => [name, id])));
-  const requiredBy = ({ packages, managers, requires }: Entry): ReadonlyMap<string, string> => {
+  const requiredBy = ({ id, row, packages, managers, requires }: Entry): ReadonlyMap<string, string> => {
     const after = packages.flatMap(({ name }) => {
       const { after = [], installAfter = [] } = known.dependencies.get(name) ?? {};
       return [...after, ...installAfter];
@@ -234,6 +243,7 @@ function holdsOf(
             `has another manager (${describeManager(each)})${each.isRemote ? leadOn(each) : ""}`,
           ] as const,
       ),
+      ...linksOf(known.dependents.get(row.controller ? keyOf(row.controller) : id) ?? [], context),
       ...linksOf(requires, context),
     ]);
   };

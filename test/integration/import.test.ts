@@ -345,13 +345,15 @@ describeWithControlPlane("keelson import", (plane) => {
     expect((await run("db")).out).toContain("not imported: it moves only together with nested/middle");
     expect((await run("top")).out).toContain("not imported: it moves only together with nested/middle");
     expect(existsSync(root)).toBe(false);
+    const held = await run();
+    expect(held.out).toContain("is in the dependsOn of HelmRelease nested/shop, which stays with Flux");
+    expect(held.out).not.toContain("patch helmrelease");
+    await kubectl("", "patch", "helmrelease", "shop", "-nnested", "--type=merge", '-p={"spec":{"dependsOn":null}}');
     const { code, out } = await run();
 
     expect(code, out).toBe(0);
     expect(out).toMatch(/patch helmrelease top .*patch helmrelease middle .*patch helmrelease db /s);
     expect(readdirSync(root)).toEqual(["db", "middle"]);
-    expect(out).toContain("HelmRelease nested/shop stays with Flux and stops upgrading");
-    expect(out).toContain("Kustomization nested/root stays with Flux and fails its health check");
     expect(out).toContain("Kustomization nested/root still owns the Namespace nested");
     await follow(out);
     expect(await apply()).toMatchObject({ code: 0 });

@@ -3,10 +3,10 @@
 import { MANAGER_KINDS } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type KubeObject, managerMarksOf } from "../../object/index.ts";
-import { type ClusterObjects, listAt, textAt } from "../declaration.ts";
+import { type ClusterObjects, listAt, textAt, unlessForbidden, valueAt } from "../declaration.ts";
 import { idOf } from "../helm/releases.ts";
 import { moves, type Outcome } from "../report.ts";
-import { keyOf } from "../unit.ts";
+import { keyOf, type Requirement } from "../unit.ts";
 import { fluxChartOf } from "./own-objects.ts";
 
 /** The warnings about Flux's remaining objects. */
@@ -25,33 +25,29 @@ export async function leftWithFlux({ releases, units, packages, cluster }: Outco
   try {
     const stays = (each: KubeObject): boolean => !stopped.has(nameOf(each.kind, each.metadata, each));
     const kustomizations = (await cluster.list(MANAGER_KINDS.Kustomization)).filter(stays);
-    const helmReleases = (await cluster.list(MANAGER_KINDS.HelmRelease)).filter((each) => !fluxChartOf(each));
-    const owners = await namespaceOwners(namespaces, kustomizations, cluster);
-    return [...dependents(stopped, [...helmReleases, ...kustomizations]), ...owners];
+    return await namespaceOwners(namespaces, kustomizations, cluster);
   } catch (error) {
     if (!isKeelsonError(error, "Forbidden")) throw error;
     return [`Flux's other objects may depend on these releases, or own their Namespaces: ${error.message}`];
   }
 }
 
-/** One that depends on a deleted manager never becomes ready again, so its own dependents stop too. */
-function dependents(moving: ReadonlySet<string>, units: readonly KubeObject[]): readonly string[] {
-  const stopped = new Set(moving);
-  const warnings: string[] = [];
-  for (let before = -1; before !== stopped.size; ) {
-    before = stopped.size;
-    for (const unit of units) {
-      const id = nameOf(unit.kind, unit.metadata, unit);
-      const needed = needsOf(unit).find(({ other }) => stopped.has(other));
-      if (needed === undefined || stopped.has(id)) continue;
-      stopped.add(id);
-      const effect = needed.field === "dependsOn" ? "stops upgrading" : "fails its health check";
-      warnings.push(
-        `${id} stays with Flux and ${effect}, because its ${needed.field} has ${needed.other}: remove that entry first, or move it too`,
-      );
+/**
+ * Flux's objects that wait for a manager, by that manager's key. One that waits for a stopped manager never becomes ready
+ * again. A suspended one waits for nothing.
+ */
+export async function fluxDependents(cluster: ClusterObjects): Promise<ReadonlyMap<string, readonly Requirement[]>> {
+  const dependents = new Map<string, readonly Requirement[]>();
+  for (const kind of ["HelmRelease", "Kustomization"] as const)
+    for (const unit of await cluster.list(MANAGER_KINDS[kind]).catch(unlessForbidden([]))) {
+      if (fluxChartOf(unit) || valueAt(unit, "spec.suspend") === true) continue;
+      const manager = { kind, name: unit.metadata.name ?? "", namespace: unit.metadata.namespace ?? "" };
+      for (const { field, other } of needsOf(unit)) {
+        const why = `is in the ${field} of ${keyOf(manager)}, which stays with Flux and would wait for ever: remove that entry, or move both`;
+        dependents.set(other, [...(dependents.get(other) ?? []), { manager, why }]);
+      }
     }
-  }
-  return warnings;
+  return dependents;
 }
 
 function needsOf(unit: KubeObject): readonly { readonly field: string; readonly other: string }[] {
