@@ -52,6 +52,10 @@ describe.skipIf(LACKS_PROGRAMS)("an imported Application", { timeout: 60_000 }, 
 
     expect((await site.get("a"))?.data).toEqual({ v: "new", install: "true" });
     expect(await site.get("migrate")).toBeDefined();
+
+    writeFiles(site.clone, { "web/templates/b.yaml": yaml(configMap("b")) });
+    await site.run("apply DIR --yes");
+    expect(await site.get("b")).toBeDefined();
   });
 
   it.each([

@@ -171,12 +171,15 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
     expect(site.written("app/keelson.yaml").match(/\S*env\/.*/g)).toEqual(["../../env/2.yaml", "../../env/1.yaml"]);
   });
 
-  it("writes no secret value in clear text, wherever it comes from", async () => {
-    const site = await argoSite({
-      ...chartIn("chart"),
-      "chart/values.yaml": "data: {token: canary-default, password: canary-replaced, open: a}",
-      "chart/more.yaml": "data: {password: canary-file}",
-    });
+  it.each([false, true])("writes no secret value in clear text (outside the clone: %s)", async (isOutside) => {
+    const site = await argoSite(
+      {
+        ...chartIn("chart"),
+        "chart/values.yaml": "data: {token: canary-default, password: canary-replaced, open: a}",
+        "chart/more.yaml": "data: {password: canary-file}",
+      },
+      { isOutside },
+    );
     const helm = { valueFiles: ["more.yaml"], parameters: [{ name: "data.apiKey", value: "canary-parameter" }] };
     const data = { token: "canary-default", password: "canary-file", apiKey: "canary-parameter", open: "a" };
     await site.application("app", { path: "chart", helm }, { runs: [configMap("app", data)] });
@@ -188,7 +191,7 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
     expect((await site.imported()).of("app")).toMatchObject({ ...TAKES_OVER, existed: true });
   });
 
-  it("keeps a value of the same repository that only may be secret, if lint needs it", async () => {
+  it("leaves the values of a chart in the clone where they are, so lint has them", async () => {
     const site = await argoSite({
       ...chartIn("chart"),
       "chart/templates/check.yaml": '{{ $_ := required "a type" .Values.credentials.driver }}',
@@ -196,10 +199,7 @@ describe.skipIf(LACKS_PROGRAMS)("import of an Application's chart", () => {
     });
     await site.application("app", { path: "chart" }, { runs: [configMap("app", { password: "canary" })] });
 
-    expect((await site.imported()).of("app")).toMatchObject({
-      ...TAKES_OVER,
-      secretValues: { paths: ["data.password"] },
-    });
+    expect((await site.imported()).of("app")).toMatchObject(TAKES_OVER);
     expect(site.written()).not.toContain("canary");
     expect(await site.run("lint DIR")).toMatchObject({ code: 0 });
   });

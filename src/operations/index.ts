@@ -28,7 +28,6 @@ export { withoutCredentials } from "./add/origin-record.ts";
 export { type OutdatedReport, outdated } from "./add/outdated.ts";
 export type { AddReport } from "./add/package.ts";
 export { type Placed, type Placing, placeChart, placeResources } from "./add/place.ts";
-export { isExact } from "./add/place-chart.ts";
 export { COPIED, downloading, Placement } from "./add/placement.ts";
 export { downloadFile } from "./add/remote-file.ts";
 export { descriptorTree } from "./add/yaml-edit.ts";

@@ -8,12 +8,11 @@ import {
   ChartOrigins,
   chartArchive,
   downloading,
-  isExact,
   ORIGIN_ANNOTATION,
   placeChart,
 } from "../../operations/index.ts";
 import { readChartArchive, wholeNumbersIn } from "../../render/index.ts";
-import { withSubcharts } from "../../source/index.ts";
+import { isExact, withSubcharts } from "../../source/index.ts";
 import { listAt, mappingAt, textAt } from "../declaration.ts";
 import type { Draft } from "../unit.ts";
 import { parseDocuments, parseValues } from "../values-text.ts";
@@ -77,8 +76,7 @@ export async function buildChart(building: Building, folder: Folder | undefined)
       secretValues,
     };
   };
-  const isPublished = folder?.placing.copies !== true && !reader.hasForeign;
-  const files = { chart, named, layers, isPublished };
+  const files = { chart, named, layers };
   const split: Built["withoutSecrets"] = async (manifests, spec) => {
     const inChart = chart.files.flatMap(({ path, bytes }) =>
       path.endsWith(".tgz") ? [...withSubcharts(readChartArchive(bytes, path)).values()] : [],
@@ -105,7 +103,7 @@ async function copy(folder: Folder): Promise<Chart> {
   const { root, path, placing } = folder;
   return {
     ...(await placeChart(join(root.top, path), placing)),
-    start: { files: filesOfClone(folder, path), folder: path },
+    start: { files: filesOfClone(folder), folder: path },
   };
 }
 

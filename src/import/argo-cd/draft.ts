@@ -6,7 +6,7 @@ import type { ManifestObject } from "../../manifest/index.ts";
 import { isJsonObject, type JsonObject, type KubeObject, parseJson, refKey } from "../../object/index.ts";
 import { listAt, textAt } from "../declaration.ts";
 import type { Draft, Drafted, DraftTools, Rendered } from "../unit.ts";
-import { hasSchema, SKIPS_SCHEMA } from "../values-schema.ts";
+import { SKIPS_SCHEMA } from "../values-schema.ts";
 import type { Application, Source } from "./application.ts";
 import { buildChart, isRemoteChart } from "./chart.ts";
 import { buildDirectory } from "./directory.ts";
@@ -142,7 +142,7 @@ async function rendered(
     const failsThere = listAt(application.object, "status.conditions").some(
       (each) => textAt(each, "type") === "ComparisonError",
     );
-    if (isAborted(error) || draft.spec.chart === undefined || failsThere || !hasSchema(draft.files)) throw error;
+    if (isAborted(error) || draft.spec.chart === undefined || failsThere) throw error;
     return render({ schemaValidation: "Skip" }).catch(() => Promise.reject(error));
   }
 }

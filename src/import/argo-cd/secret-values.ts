@@ -5,7 +5,7 @@ import { fieldOf, type JsonObject } from "../../object/index.ts";
 import type { AddedFile } from "../../operations/index.ts";
 import { isEncrypted } from "../../operations/index.ts";
 import { mergeValues } from "../../source/index.ts";
-import { type Evidence, type SecretTest, secretTest } from "../credentials.ts";
+import { type Evidence, secretTest } from "../credentials.ts";
 import { isEmpty } from "../draft-files.ts";
 import type { Draft, DraftTools } from "../unit.ts";
 import { parseValues } from "../values-text.ts";
@@ -19,8 +19,6 @@ interface ChartFiles {
   readonly named: readonly NamedFile[];
   /** The last has the Application's own values. */
   readonly layers: readonly Layer[];
-  /** The originals are in the repository that the package will be in. */
-  readonly isPublished: boolean;
 }
 
 interface Drafting {
@@ -32,7 +30,7 @@ interface Drafting {
 
 /** The draft whose files have no secret values. */
 export async function splitSecrets(
-  { chart, named, layers, isPublished }: ChartFiles,
+  { chart, named, layers }: ChartFiles,
   { manifests, isPublic, draftOf }: Drafting,
   tools: DraftTools,
 ): Promise<{ readonly draft: Draft; readonly notes: readonly string[] }> {
@@ -42,29 +40,12 @@ export async function splitSecrets(
   // A shared file discloses nothing new, and a copy of its value would hide its later edits.
   const isShared = (keys: readonly string[]): boolean =>
     layers.findLast((each) => keys.reduce<unknown>(fieldOf, each.values) !== undefined)?.isShared === true;
-  const without = (isSecret: SecretTest): Draft =>
-    draftOf(
-      [...inChart, ...layers].map((each) => (each.isShared ? each : withoutSecrets(each, isSecret))),
-      filtered(values, (value, keys) => !isShared(keys) && isSecret(value, keys)),
-    );
-  const maybe = secretTest({ manifests, values, known: [], isPublic });
-  const draft = without(maybe);
-  if (await rendersWithoutSecrets(draft, tools)) return { draft, notes: [] };
-  // The search also takes the `type` below a key `credentials`. A copy that stays in its repository discloses nothing,
-  // so from such files only the evident secrets are taken, if the chart needs the others.
-  const evident = secretTest({ manifests, values: {}, known: [] });
-  const own = layers.at(-1)?.values;
-  const lesser = without(
-    (value, keys) =>
-      (keys.reduce<unknown>(fieldOf, own) === undefined
-        ? evident(value, keys.slice(keys.at(-1) === "value" ? -2 : -1))
-        : true) && maybe(value, keys),
+  const isSecret = secretTest({ manifests, values, known: [], isPublic });
+  const draft = draftOf(
+    [...inChart, ...layers].map((each) => (each.isShared ? each : withoutSecrets(each, isSecret))),
+    filtered(values, (value, keys) => !isShared(keys) && isSecret(value, keys)),
   );
-  if (isPublished && (await rendersWithoutSecrets(lesser, tools)))
-    return {
-      draft: lesser,
-      notes: ["its values files keep values that may be secret, as their originals do: read them"],
-    };
+  if (await rendersWithoutSecrets(draft, tools)) return { draft, notes: [] };
   return {
     draft,
     notes: [
@@ -84,7 +65,7 @@ async function rendersWithoutSecrets(draft: Draft, tools: DraftTools): Promise<b
   }
 }
 
-/** The values files in a chart from Git are the user's too. The defaults of an umbrella chart configure its dependencies. */
+/** The values files in the copy of a chart from Git are the user's too. The defaults of an umbrella chart configure its dependencies. */
 function valuesFilesIn(chart: ChartFiles["chart"], named: readonly NamedFile[]): readonly Layer[] {
   return chart.files.flatMap((file) => {
     const inner = file.path.slice(chart.path.length + 1);

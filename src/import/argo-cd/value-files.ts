@@ -4,7 +4,7 @@ import { posix, relative } from "node:path";
 import { KeelsonError } from "../../errors/index.ts";
 import { downloadFile, downloading, withoutCredentials } from "../../operations/index.ts";
 import { globOf } from "../../source/index.ts";
-import { isInside, realPathOf } from "../clone.ts";
+import { realPathOf } from "../clone.ts";
 import { listAt, textAt, valueAt } from "../declaration.ts";
 import { type Building, expanded, type Folder, folderOf } from "./source.ts";
 
@@ -41,8 +41,6 @@ export interface NamedFile {
 export class ValueFiles {
   /** About the clone and the downloads. */
   readonly notes: Set<string> = new Set();
-  /** A file was read that is not in the repository of the add-on directory. */
-  hasForeign = false;
   readonly #building: Building;
   readonly #chart: Start;
 
@@ -84,14 +82,12 @@ export class ValueFiles {
     const text = expanded(ref === undefined ? written.replace(ENCRYPTED, "") : `/${rest.join("/")}`, this.#building);
     if (/^https?:\/\//.test(text) && URL.canParse(text)) {
       const shown = withoutCredentials(text);
-      this.hasForeign = true;
       this.notes.add(`${shown} is downloaded into the package, and will not be read again`);
       return [{ shown, bytes: await downloading("", shown, () => downloadFile(text, tools)) }];
     }
     let { files, folder } = this.#chart;
     if (ref !== undefined) {
       const found = await folderOf(ref, ".", tools);
-      this.hasForeign ||= found.placing.copies;
       for (const note of found.notes) this.notes.add(note);
       files = filesOfClone(found);
     }
@@ -113,14 +109,12 @@ export class ValueFiles {
   }
 }
 
-/** The package reads the files of its own repository where they are, except those in a chart that it has a copy of. */
-export function filesOfClone({ root, placing }: Folder, chart?: string): Files {
-  const isCopied = (path: string): boolean =>
-    placing.copies || (chart !== undefined && isInside(posix.join("/", path), posix.join("/", chart)));
+/** The package reads the files of its own repository where they are. */
+export function filesOfClone({ root, placing }: Folder): Files {
   return {
     ...filesOf(root),
     originalOf: (path) =>
-      isCopied(path) ? undefined : relative(realPathOf(placing.folder), posix.join(root.top, path)),
+      placing.copies ? undefined : relative(realPathOf(placing.folder), posix.join(root.top, path)),
   };
 }
 

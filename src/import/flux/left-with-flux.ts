@@ -43,7 +43,7 @@ export async function fluxDependents(cluster: ClusterObjects): Promise<ReadonlyM
       if (fluxChartOf(unit) || valueAt(unit, "spec.suspend") === true) continue;
       const manager = { kind, name: unit.metadata.name ?? "", namespace: unit.metadata.namespace ?? "" };
       for (const { field, other } of needsOf(unit)) {
-        const why = `is in the ${field} of ${keyOf(manager)}, which stays with Flux and would wait for ever: remove that entry, or move both`;
+        const why = `is in the ${field} of ${keyOf(manager)}, which stays with Flux and would wait forever: remove that entry, or move both`;
         dependents.set(other, [...(dependents.get(other) ?? []), { manager, why }]);
       }
     }

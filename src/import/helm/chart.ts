@@ -23,6 +23,8 @@ const MAX_DIFFERENCES = 5;
 export interface FoundChart {
   readonly archive: AddedFile;
   readonly origin: string | undefined;
+  /** Set if the package reads the chart's folder in the clone, and does not get the archive. */
+  readonly shared?: Awaited<ReturnType<typeof placeChart>>;
   /** The values that turn the chart's defaults into those that the controller had put in their place. */
   readonly defaults: JsonObject;
 }
@@ -117,7 +119,7 @@ function withVersions(source: Source, version: string): readonly { source: Sourc
 async function download(source: Source, search: ChartSearch): Promise<Omit<FoundChart, "defaults">> {
   if (source instanceof Uint8Array)
     return { archive: { path: "chart.tgz", bytes: Buffer.from(source) }, origin: undefined };
-  if ("path" in source) return { archive: await archiveInClone(source, search), origin: undefined };
+  if ("path" in source) return { ...(await inClone(source, search)), origin: undefined };
   const origin = await search.origins.originOf(source);
   // Prefer the name under which Helm knows the repository, because Helm then uses its stored credentials.
   const known = source.repo && origin && (await search.origins.referenceOf(origin, source.version));
@@ -125,15 +127,21 @@ async function download(source: Source, search: ChartSearch): Promise<Omit<Found
 }
 
 /** Flux adds the dependencies that a chart's folder lacks, and so does this. */
-async function archiveInClone({ source, path }: SourcePath, search: ChartSearch): Promise<AddedFile> {
+async function inClone(
+  { source, path }: SourcePath,
+  search: ChartSearch,
+): Promise<Pick<FoundChart, "archive" | "shared">> {
   const located = await search.clone.locate(source, path);
-  if (located.path.endsWith(".tgz")) return chartArchive({ chart: located.path }, search);
+  if (located.path.endsWith(".tgz")) return { archive: await chartArchive({ chart: located.path }, search) };
   // The release has the same files, and `--chart` would copy them too.
-  const placed = await placeChart(located.path, { ...search, clone: located.root, copies: true, allowsSecrets: true });
+  const placing = { ...search, clone: located.root, allowsSecrets: true };
+  const placed = await placeChart(located.path, { ...placing, copies: true });
   const staging = mkdtempSync(join(tmpdir(), "keelson-import-"));
   try {
     install(join(staging, "package"), placed.files, true);
-    return await chartArchive({ chart: join(staging, "package", placed.path) }, search);
+    const archive = await chartArchive({ chart: join(staging, "package", placed.path) }, search);
+    if (located.copies) return { archive };
+    return { archive, shared: await placeChart(located.path, { ...placing, copies: false }) };
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }

@@ -16,6 +16,8 @@ import { droppedFields } from "./dropped-fields.ts";
 import { type Installed, objectsOf } from "./installed.ts";
 import { type Attempt, chooseIntegers } from "./integers.ts";
 
+const FOLLOWS_EDITS = "each edit of its chart in Git upgrades it, even without a new version in Chart.yaml";
+
 /** The parts of a package. */
 interface Parts {
   readonly installed: Installed;
@@ -53,7 +55,12 @@ export async function draftRelease(
   const removals = dropped.map(({ patch }) => patch);
   return {
     packages: [draftOf({ installed, chart, integers, skipsSchema, without, removals })],
-    notes: [...idle, ...dropped.map(({ note }) => note), ...(skipsSchema ? [SKIPS_SCHEMA] : [])],
+    notes: [
+      ...(chart.shared ? [FOLLOWS_EDITS, ...chart.shared.notes] : []),
+      ...idle,
+      ...dropped.map(({ note }) => note),
+      ...(skipsSchema ? [SKIPS_SCHEMA] : []),
+    ],
     differences: omittedPatches(installed),
   };
 }
@@ -77,7 +84,7 @@ function draftOf({ installed, chart, integers, without = [], skipsSchema, remova
   ];
   const open = declared.spec.patches?.filter((patch) => !hasSecret(patch, installed));
   const spec = {
-    chart: chart.archive.path,
+    chart: (chart.shared ?? chart.archive).path,
     releaseName: name,
     valuesFiles: valuesFiles.map(({ path }) => path),
     valuesFrom: values.references.map(({ reference }) => reference),
@@ -89,7 +96,7 @@ function draftOf({ installed, chart, integers, without = [], skipsSchema, remova
     images: declared.spec.images?.filter((_, at) => !without.includes(`images[${at}]`)),
   };
   const annotations = { [ORIGIN_ANNOTATION]: chart.origin };
-  const files = [chart.archive, ...valuesFiles];
+  const files = [...(chart.shared?.files ?? [chart.archive]), ...valuesFiles];
   return {
     namespace,
     annotations,

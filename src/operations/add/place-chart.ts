@@ -1,10 +1,17 @@
 // Copies a chart's folder into a package, and downloads the dependencies that it lacks.
 
 import { posix } from "node:path";
-import { FAILSAFE_SCHEMA, load } from "js-yaml";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
 import { fieldOf } from "../../object/index.ts";
-import { chartFolder, isStrayFile, type PackageFiles } from "../../source/index.ts";
+import {
+  chartDependencies,
+  chartFolder,
+  fits,
+  isExact,
+  isStrayFile,
+  type PackageFiles,
+  textsOfYaml,
+} from "../../source/index.ts";
 import { type AddedFile, chartArchive } from "./chart.ts";
 import { metadataOf } from "./chart-origin.ts";
 import { describeClearSecret } from "./clear-secrets.ts";
@@ -42,18 +49,18 @@ export async function completeChart(chart: Folder, placement: Placement): Promis
     const { name, version } = entry === path ? metadataOf(bytes, shown) : Object(textsIn(bytes, shown));
     return { entry, name: String(name), version: String(version) };
   });
-  const fits = (subchart: (typeof present)[number], { name, version, repository }: WantedChart): boolean =>
+  const serves = (subchart: (typeof present)[number], { name, version, repository }: WantedChart): boolean =>
     subchart.name === name &&
     // Helm replaces only archives.
-    (!subchart.entry.endsWith(".tgz") || repository === "" || !isExact(version) || isSame(subchart.version, version));
+    (!subchart.entry.endsWith(".tgz") || repository === "" || fits(subchart.version, { version }));
   // An archive of another version is left from an earlier `helm dependency build`, and Helm might render it.
   for (const subchart of present) {
     const namesakes = dependencies.filter(({ name }) => name === subchart.name);
-    if (namesakes.length === 0 || namesakes.some((each) => fits(subchart, each))) continue;
+    if (namesakes.length === 0 || namesakes.some((each) => serves(subchart, each))) continue;
     files.delete(subchart.entry);
     files.delete(originPath(subchart.entry));
   }
-  for (const dependency of dependencies.filter((each) => !present.some((subchart) => fits(subchart, each))))
+  for (const dependency of dependencies.filter((each) => !present.some((subchart) => serves(subchart, each))))
     for (const { path, bytes } of await filesOfDependency(dependency, chart, placement)) files.set(path, bytes);
   return files;
 }
@@ -83,16 +90,6 @@ export function downloadChart(
   );
 }
 
-/** Whether a version names one release, and is no range. */
-export function isExact(version: string | undefined): version is string {
-  return /^v?\d+\.\d+\.\d+(?:[-+][\w.+-]+)?$/.test(version ?? "");
-}
-
-function isSame(version: string, other: string): boolean {
-  const core = (text: string): string => text.replace(/^v|\+.*/g, "");
-  return core(version) === core(other);
-}
-
 /** Reads the files that Helm loads from a folder. */
 function filesOf({ root, folder }: Folder, placement: Placement): Files {
   if (!root.has(posix.join(folder, "Chart.yaml")))
@@ -117,27 +114,16 @@ function filesOf({ root, folder }: Folder, placement: Placement): Files {
   return files;
 }
 
-/** The dependencies of a chart. Its lock file decides a range. */
 function dependenciesOf({ root, folder }: Folder): readonly WantedChart[] {
-  const listed = (base: string): readonly WantedChart[] => {
+  const parsed = (base: string): unknown => {
     const file = posix.join(folder, base);
-    const entries = root.has(file) && fieldOf(textsIn(root.read(file), root.shown(file)), "dependencies");
-    return (Array.isArray(entries) ? entries : []).map((entry) => {
-      const text = (key: string): string => String(fieldOf(entry, key) ?? "");
-      const name = text("name");
-      const place = placeOf(root, file, name);
-      if (!/^\w[\w.-]*$/.test(name))
-        throw new KeelsonError("InvalidTemplate", `${place}: a dependency has no valid name: correct it`);
-      return { name, repository: text("repository"), version: text("version") || undefined, place };
-    });
+    return root.has(file) ? textsIn(root.read(file), root.shown(file)) : undefined;
   };
-  const locked = [...listed("Chart.lock"), ...listed("requirements.lock")];
-  const wanted = [...listed("Chart.yaml"), ...listed("requirements.yaml")];
-  return wanted.map((dependency) => {
-    // A chart may be a dependency twice, under two aliases. The lock has them in the same order.
-    const isNamesake = ({ name }: WantedChart): boolean => name === dependency.name;
-    const lock = locked.filter(isNamesake)[wanted.filter(isNamesake).indexOf(dependency)];
-    return isExact(dependency.version) || lock === undefined ? dependency : { ...dependency, version: lock.version };
+  return chartDependencies(parsed).map(({ file, ...dependency }) => {
+    const place = placeOf(root, posix.join(folder, file), dependency.name);
+    if (!/^\w[\w.-]*$/.test(dependency.name))
+      throw new KeelsonError("InvalidTemplate", `${place}: a dependency has no valid name: correct it`);
+    return { ...dependency, place };
   });
 }
 
@@ -170,10 +156,9 @@ async function filesOfDependency(
   return [...files].map(([path, bytes]) => ({ path: `charts/${name}/${path}`, bytes }));
 }
 
-/** Keeps every scalar as text, so that the version 1.10 does not become 1.1. */
 function textsIn(bytes: Buffer, file: string): unknown {
   try {
-    return load(String(bytes), { schema: FAILSAFE_SCHEMA, json: true });
+    return textsOfYaml(bytes);
   } catch (error) {
     const line = Number(fieldOf(fieldOf({ ...Object(error) }, "mark"), "line") ?? 0) + 1;
     throw new KeelsonError("InvalidYaml", `${file}:${line}: ${messageOf(error).split("\n")[0]}: correct it`);

@@ -235,7 +235,7 @@ describe.skipIf(LACKS_PROGRAMS)("placeChart", () => {
   it.each([
     ["the lock's version", "dependencies: [{name: tiny, version: 1.0.0}]", "1.0.0"],
     ["the newest version in the range", undefined, "1.1.0"],
-  ])("downloads %s, and copies a dependency of the clone", async (_, lock, version) => {
+  ])("downloads %s, and reads the chart and its dependency in the clone", async (_, lock, version) => {
     const files = chartRepository(TEMPLATE, ["1.0.0", "1.1.0", "2.0.0"]);
     const { url } = await serveFiles(files);
     const dependencies = [
@@ -253,7 +253,7 @@ describe.skipIf(LACKS_PROGRAMS)("placeChart", () => {
     const placed = await placeChart(join(clone, "app"), placing);
 
     expect(git(clone, "status", "--porcelain")).toBe("");
-    expect(textsOf(placed)[`chart/charts/.tiny-${version}.tgz.origin`]).toContain(`origin: ${url}/tiny`);
+    expect(textsOf(placed)[`charts/.tiny-${version}.tgz.origin`]).toContain(`origin: ${url}/tiny`);
     expect(await rendered(placing, placed, { chart: placed.path })).toEqual({
       "p-tiny": { v: `mine ${version}` },
       "p-near": { v: "default 1.0.0" },
@@ -264,7 +264,7 @@ describe.skipIf(LACKS_PROGRAMS)("placeChart", () => {
     const clone = repositoryOf({ ...tinyChart("app", TEMPLATE), ".gitignore": "*.key" });
     writeFiles(clone, { "app/tls.key": "private" });
 
-    const placed = await placeChart(join(clone, "app"), placingOf(clone, false));
+    const placed = await placeChart(join(clone, "app"), { ...placingOf(clone, false), copies: true });
 
     expect(textsOf(placed)).not.toHaveProperty([".gitignore"]);
     expect(placed.notes).toContainEqual(expect.stringMatching(/^Git ignores chart\/tls\.key in the package/));

@@ -68,7 +68,7 @@ export async function placeResources(paths: readonly string[], placing: Placing)
 }
 
 /**
- * A chart folder of the clone, with its dependencies, as files of the package. `path` is for `spec.chart`.
+ * Gives a package a chart folder of the clone, and the archives of its dependencies. `path` is for `spec.chart`.
  *
  * @throws KeelsonError in the same cases as {@link placeResources}
  */
@@ -80,13 +80,13 @@ export async function placeChart(
   const { clone: root } = placement;
   const written = placement.inClone(chartFolder);
   const folder = root.real(written) ?? written;
-  const path = placement.isOwn(root, folder) ? placement.original(root, folder) : CHART;
-  for (const [inner, bytes] of await completeChart({ root, folder }, placement))
-    placement.add({ path: join(path, inner), bytes });
-  if (placement.refersTo(root) && !placement.isOwn(root, folder))
-    placement.notes.add(
-      `the chart ${root.shown(folder)} is copied to ${path} in the package: edits of the original no longer count`,
-    );
+  const isShared = placement.refersTo(root) && !placement.isOwn(root, folder);
+  const path = isShared || placement.isOwn(root, folder) ? placement.original(root, folder) : CHART;
+  for (const [inner, bytes] of await completeChart({ root, folder }, placement)) {
+    // Git may ignore an archive that the clone has, so the package gets those too.
+    if (!isShared) placement.add({ path: join(path, inner), bytes });
+    else if (/^charts\/[^/]+\.(?:tgz|origin)$/.test(inner)) placement.add({ path: inner, bytes });
+  }
   return { path, ...(await resultOf(placement)) };
 }
 
