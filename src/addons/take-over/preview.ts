@@ -8,6 +8,7 @@ import type { Term } from "../../runtime/index.ts";
 import { renderManifests, type ValidPackage } from "../../source/index.ts";
 import { CapabilityReader } from "../packages/capabilities.ts";
 import type { NextUpgrade } from "../packages/next-upgrade.ts";
+import type { ProgramRenders as Programs } from "../packages/program-renders.ts";
 import type { TakeOverContext } from "./candidate.ts";
 import type { DryRun } from "./dry-run.ts";
 import type { HelmRelease } from "./helm-release.ts";
@@ -16,6 +17,9 @@ import { type OtherManager, otherManagersOf } from "./other-managers.ts";
 
 type Previewing = Term & { readonly settings: RenderSettings };
 type Output = Pick<Render, "objects" | "hooks">;
+
+/** The previews of one command share what they have learnt of Helm and of the cluster. */
+const PROGRAMS = new WeakMap<RenderSettings, Programs>();
 
 /** What would become of a Helm release if a package took it over. */
 interface TakeOverPreview {
@@ -114,7 +118,8 @@ function unreadyAmong(runs: readonly Located[]): readonly string[] {
 
 async function contextOf(found: ValidPackage, { settings, client, signal }: Previewing): Promise<TakeOverContext> {
   const { ProgramRenders } = await import("../packages/program-renders.ts");
-  const programs = new ProgramRenders(settings, new CapabilityReader(systemClock));
+  const programs = PROGRAMS.get(settings) ?? new ProgramRenders(settings, new CapabilityReader(systemClock));
+  PROGRAMS.set(settings, programs);
   const renders = programs.rendersOf(found, { client, signal, isPlan: false, keepsLiveResults: true });
   return { client, signal, renders, accepted: undefined, overridden: (objects) => objects };
 }

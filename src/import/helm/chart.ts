@@ -9,7 +9,7 @@ import { withoutCredentials } from "../../log/index.ts";
 import { equalJson, fieldOf, isJsonObject, type JsonObject } from "../../object/index.ts";
 import type { ChartOrigins } from "../../operations/index.ts";
 import { type AddedFile, type ChartTools, chartArchive, install, placeChart } from "../../operations/index.ts";
-import { type ChartReference, chartVersionOf, helmRepositories, readChartArchive } from "../../render/index.ts";
+import { type ChartReference, chartVersionOf, readChartArchive } from "../../render/index.ts";
 import { mergeValues } from "../../source/index.ts";
 import type { Clone } from "../clone.ts";
 import type { Declaration } from "../declaration.ts";
@@ -99,10 +99,9 @@ function placeOf(source: Source): string {
 }
 
 /** Repositories whose URL has the chart's name come first, because each attempt reads a whole index. */
-async function inUsersRepositories(name: string, { settings, signal }: ChartTools): Promise<readonly Source[]> {
-  const urls = [...new Set((await helmRepositories(settings, signal)).values())];
-  return urls
-    .sort((a, b) => Number(b.includes(name)) - Number(a.includes(name)))
+async function inUsersRepositories(name: string, { origins }: ChartSearch): Promise<readonly Source[]> {
+  return (await origins.repositories())
+    .toSorted((a, b) => Number(b.includes(name)) - Number(a.includes(name)))
     .flatMap((url) => inRepository(url, name));
 }
 

@@ -51,10 +51,11 @@ export function metadataOf(archive: Uint8Array, name: string): ChartMetadata {
   };
 }
 
-/** Finds and downloads charts. Lists Helm's repositories only once, and downloads each index at most once. */
+/** Finds and downloads charts. Lists Helm's repositories only once, and downloads each index and archive at most once. */
 export class ChartOrigins {
   readonly #tools: { readonly settings: RenderSettings; readonly signal: AbortSignal };
   readonly #indexes: Map<string, Promise<string>> = new Map();
+  readonly #archives: Map<string, Promise<Uint8Array>> = new Map();
   #repositories: Promise<ReadonlyMap<string, string>> | undefined;
 
   constructor(settings: RenderSettings, signal: AbortSignal) {
@@ -85,7 +86,19 @@ export class ChartOrigins {
   }
 
   /** Downloads a chart's archive. Without a version it takes the newest stable one, or else the newest prerelease. */
-  async download(reference: ChartReference): Promise<Uint8Array> {
+  download(reference: ChartReference): Promise<Uint8Array> {
+    const key = JSON.stringify([reference.repo, reference.chart, reference.version]);
+    const archive = this.#archives.get(key) ?? this.#download(reference);
+    this.#archives.set(key, archive);
+    return archive;
+  }
+
+  /** The URLs of the repositories that the user has added to Helm. */
+  async repositories(): Promise<readonly string[]> {
+    return [...new Set((await this.#known()).values())];
+  }
+
+  async #download(reference: ChartReference): Promise<Uint8Array> {
     const indexed = await this.#inIndex(reference);
     if (indexed !== undefined) {
       const version = reference.version ?? newestOf(indexed.entries.map((each) => each.version));
