@@ -254,10 +254,11 @@ function ifChangeIncomplete(situation: Situation, candidate: Candidate, survey: 
   const edited = survey.unfinishedSince(item?.removal?.generation ?? 0);
   const involved = [...(owner === undefined ? [] : [owner]), ...edited, ...survey.mentionersOf(key)];
   // A pinned add-on will not run its files, and a rollback does not wait for upgrades. Both only need to know what is declared.
+  // But the pin may keep out the edit that replaces another add-on's object.
+  const isExcused = ({ name }: Named): boolean =>
+    pinOf(situation, name) !== undefined && (name === item?.addon || !edited.some((each) => each.name === name));
   const hasFinished = (other: Named): boolean =>
-    candidate.isUndone || pinOf(situation, other.name) !== undefined
-      ? survey.isKnown(other)
-      : survey.hasRunFiles(other);
+    candidate.isUndone || isExcused(other) ? survey.isKnown(other) : survey.hasRunFiles(other);
   const awaited = new Map(
     involved.filter((other) => hasSay(other) && !hasFinished(other)).map((each) => [each.name, each]),
   );

@@ -8,6 +8,7 @@ import {
   type Item,
   isEmptied,
   named,
+  pinOf,
   renderOf,
   type Survey,
   type Verdict,
@@ -168,8 +169,12 @@ export class Wording {
     return { message, until, isStuck: true, remedy: FIX_FIRST };
   }
 
-  #incomplete({ sinceMs }: Subject, name: string): Words {
+  #incomplete({ sinceMs, item }: Subject, name: string): Words {
     const obstacle = this.#obstacleOf(name);
+    if (name !== item?.addon && this.#runsItsPin(name)) {
+      const message = `it may be replaced by a change of ${name}, which is rolled back`;
+      return { message, until: `the change of ${name} is applied`, isStuck: true };
+    }
     if (obstacle === undefined || obstacle.state === "soon") return this.#brief();
     const now = this.#ports.clock.monotonic();
     const isStuck = obstacle.state === "failed" || now - sinceMs > DEADLOCK_MS;
@@ -178,6 +183,14 @@ export class Wording {
       until: `the change of ${name} is applied`,
       ...(isStuck ? { isStuck } : { untilMs: now + LATER_MS, after: name }),
     };
+  }
+
+  /** Whether an add-on is pinned, and has nothing left to do. */
+  #runsItsPin(name: string): boolean {
+    const survey = this.#survey;
+    const other = named(survey.situation.state, name);
+    if (other === undefined || pinOf(survey.situation, name) === undefined) return false;
+    return survey.isKnown(other) && survey.wasApplied(other);
   }
 
   #unhealthy(name: string): Words {

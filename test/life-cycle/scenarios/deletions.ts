@@ -45,6 +45,8 @@ export const DELETION_SCENARIOS: Record<string, Scenario> = {
     stage.expect(stage.contentOf(cm), "it was deleted although its add-on may be pinned");
     cluster.control.invalid.clear();
     stage.settle();
+    stage.expect(stage.contentOf(cm), "it was deleted although the edit that may replace it is rolled back");
+    stage.confirm();
     stage.expect(!stage.contentOf(cm), "it stays after the wait");
     cluster.control.pins.clear();
   },
