@@ -52,6 +52,21 @@ describe("a page of metrics", () => {
     expect(lines).toContain(`keelson_build_info{version="1.2.3",node="${process.version}"} 1`);
   });
 
+  it("has only the current state of each add-on that exists", async () => {
+    let addons = [
+      { name: "a", state: "broken" },
+      { name: "b", state: "ready" },
+    ];
+    const metrics = metricsOf(() => ({ ...addon, addons }));
+    await linesOf(metrics);
+
+    addons = [{ name: "a", state: "ready" }];
+
+    expect((await linesOf(metrics)).filter((line) => line.startsWith("keelson_addon_state"))).toEqual([
+      'keelson_addon_state{controller="addon",addon="a",state="ready",stage="current"} 1',
+    ]);
+  });
+
   it("has one state, the chart and the certificate expiry of each package", async () => {
     let state = "progressing";
     const metrics = metricsOf(() => ({

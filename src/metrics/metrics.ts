@@ -1,6 +1,6 @@
 import { BoundedLabel } from "./bounded-label.ts";
 import type { EngineMeter, RequestMeter } from "./meter.ts";
-import type { MetricName } from "./metric-table.ts";
+import { METRICS, type MetricName } from "./metric-table.ts";
 import type { ControllerMetrics, Count, HistoryMetrics, MetricValues, PackageMetrics } from "./metric-values.ts";
 import { negotiate } from "./negotiate.ts";
 import { processMetrics } from "./process-metrics.ts";
@@ -168,16 +168,8 @@ const FROM_ZERO: readonly MetricName[] = [
   "keelson_self_check_misses_total",
 ];
 
-/** Gauges that are reset at each scrape, so that stale series disappear. */
-const RESET_AT_SCRAPE: readonly MetricName[] = [
-  "keelson_objects",
-  "keelson_objects_failed",
-  "keelson_plan_steps",
-  "keelson_artifact_info",
-  "keelson_package_state",
-  "keelson_addon_rolled_back",
-  "keelson_addon_waiting",
-  "keelson_package_chart_info",
-  "keelson_package_certificate_expiry_timestamp_seconds",
-  "keelson_prunes_held",
-];
+/** The gauges with several series for a controller. They are reset at each scrape, so that stale series disappear. */
+const RESET_AT_SCRAPE: readonly MetricName[] = (Object.keys(METRICS) as MetricName[]).filter((name) => {
+  const { type, labels } = METRICS[name];
+  return type === "gauge" && labels.includes("controller") && labels.length > 1;
+});
