@@ -19,7 +19,7 @@ const versioned = (name: string, version: string): string =>
   });
 
 /** A cluster whose daemon applies `files`. With `command` "apply", it has a status and no daemon. */
-async function clusterWith(files: Files, command = "run") {
+async function clusterWith(files: Files, command = "run", election = command === "run" ? "lease" : "false") {
   const server = await startServer({});
   const [root, home] = [directoryWith(files), directoryWith({})];
   const environment = {
@@ -29,7 +29,7 @@ async function clusterWith(files: Files, command = "run") {
     ADDON_PATH: root,
     KUBECTL_OPTS: `--server=${server.url}`,
     KEELSON_SETTLE: "0s",
-    ADDON_MANAGER_LEADER_ELECTION: command === "run" ? "lease" : "false",
+    ADDON_MANAGER_LEADER_ELECTION: election,
     KEELSON_HTTP_ADDRESS: "off",
   };
   const end = new AbortController();
@@ -137,4 +137,11 @@ it.each([
   const keelson = terminalFor({ a: "http://127.0.0.1:1" });
 
   expect(await keelson(line)).toMatchObject({ code: 2, out: "", err: expect.stringContaining(message) });
+});
+
+it("finds a daemon without a Lease, although several clients ask it at once", async () => {
+  const { url } = await clusterWith({ "dns/all.yaml": versioned("dns", "1.12") }, "run", "false");
+  const keelson = terminalFor({ a: url, b: url, c: url, d: url });
+
+  expect(await keelson("wait --contexts *")).toMatchObject({ code: 0 });
 });

@@ -85,7 +85,7 @@ function clusterSummary(context: string, report: StatusView): ClusterSummary {
     const message = problems.find((each) => each.addon === undefined)?.message;
     return { context, state: phase, isLive: true, message, ...source };
   }
-  const message = leader === undefined ? "this status is from keelson apply, and no daemon runs" : daemon.message;
+  const message = leader === undefined ? "no daemon runs: a one-time apply wrote this status" : daemon.message;
   return { context, state: "no-leader", isLive: false, message, ...source };
 }
 
@@ -104,7 +104,7 @@ function addonSummary(name: string, clusters: readonly Placement[], live: number
   return {
     name,
     hasFailed: known.some(({ state }) => state === "failed" || state === "broken"),
-    differs: kinds.size > 1 || known.length < live,
+    differs: kinds.size > 1 || (known.length > 0 && known.length < live),
     clusters,
   };
 }

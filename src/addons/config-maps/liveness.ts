@@ -47,13 +47,14 @@ export async function askForAnswer(
   const question = randomUUID();
   const { statusConfigMap } = names;
   try {
-    await writeOwn(client, statusConfigMap, {
+    const asked = await writeOwn(client, statusConfigMap, {
       annotations: { [ASKED]: question },
       manager: `${names.manager}-cli`,
       signal,
     });
+    // Another client may ask before the daemon answers. The answer to that question counts too.
     const check = (own: OwnConfigMap | undefined): true | undefined =>
-      own?.annotations[ANSWERED] === question ? true : undefined;
+      own !== undefined && own.annotations[ANSWERED] !== asked.annotations[ANSWERED] ? true : undefined;
     const poll = { name: statusConfigMap, check, everyMs: POLL_INTERVAL_MS, withinMs: ANSWER_WITHIN_MS };
     return (await pollOwn({ client, clock }, poll, signal)) === true;
   } catch (error) {
