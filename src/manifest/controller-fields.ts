@@ -131,7 +131,7 @@ function mayHaveBlanks(object: JsonObject): boolean {
 }
 
 function isFilledBlank({ names, declared, writers, wasKept }: ChangedValue): boolean {
-  const isRestriction = Array.isArray(declared) && RESTRICTION.test(names.at(-1) ?? "");
+  const isRestriction = (Array.isArray(declared) || declared === null) && RESTRICTION.test(names.at(-1) ?? "");
   // An empty label is a mark that selectors match.
   const isLabel = names[0] === "metadata" && names[1] === "labels";
   return isBlank(declared) && !isRestriction && !isLabel && (wasKept || writers.some((each) => !isKubectl(each)));

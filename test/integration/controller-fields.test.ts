@@ -306,6 +306,35 @@ describeWithControlPlane(
       expect((await keelson("filled", "plan", daemon.path)).code).toBe(0);
     });
 
+    it("follows a filled item that moves in its list, and names who changes the rest of it", async () => {
+      const resource = (version: number, names: string[]) =>
+        reconciled(
+          object("example.dev/v1", "Installation", "moved", {
+            spec: { version, networks: names.map((name) => ({ name, cidr: "" })) },
+          }),
+        );
+      const a = resource(1, ["a", "b"]);
+      const daemon = await startDaemon(plane(), { set: "moved", files: { "a.yaml": file(a) } });
+      await daemon.converged();
+      const fill = (networks: object[]) => admin.patch(pathOf(a), { spec: { networks } }, { manager: "operator" });
+      await fill([
+        { name: "a", cidr: "A" },
+        { name: "b", cidr: "B" },
+      ]);
+
+      for (const [version, names] of [["z", "b", "a"], ["a"], ["a"]].entries()) {
+        daemon.write("a.yaml", file(resource(version + 2, names)));
+        await eventually("it is upgraded", async () => Object((await live(a)).spec).version === version + 2);
+      }
+      expect((await live(a)).spec).toMatchObject({ networks: [{ name: "a", cidr: "A" }] });
+
+      await eventually("the conflict is reported", async () => {
+        await fill([{ name: "a", cidr: "A", blockSize: 26 }]);
+        return (await daemon.status())?.summary.fighting === 1;
+      });
+      expect((await keelson("moved", "status", "a")).out).toMatch(/operator.*ignore-fields: spec\.networks/s);
+    });
+
     it("prints an override that ends a conflict over several fields", async () => {
       const map = reconciled(
         annotated(configMap("fought", { "ca.crt": "1", b: "1", c: "1" }), { "keelson.dev/ignore-fields": "data.c" }),

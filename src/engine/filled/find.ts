@@ -52,9 +52,9 @@ export interface Pair {
   readonly identity: ObjectIdentity;
 }
 
-/** Identifies a field in the note of an apply. */
-export function markOfField(inLive: Pointer): string {
-  return markOf(inLive.join("."));
+/** Identifies a field in the note of an apply. Inside its unit, `pointer` has the indices of the object that the note is on. */
+export function markOfField(unit: Filled["unit"], pointer: Pointer): string {
+  return markOf([...unit, ...pointer.slice(unit.length)].join("."));
 }
 
 /** Whether an entry is of this set, under either of its field managers. */
@@ -196,7 +196,7 @@ function filledAt(place: Place, rows: readonly ControllerField[], pair: Pair): F
     declared,
     live: value,
     writers: writers.map(({ manager = "" }) => manager).filter((each) => identity.isOtherSet?.(each) !== true),
-    wasKept: isOurs && noteOf(live).kept.includes(markOfField(inLive)),
+    wasKept: isOurs && noteOf(live).kept.includes(markOfField(unit, inLive)),
     isOfRunningPackage: desired.manifest.package !== undefined && !isUpgrade(pair),
   };
   const applies = ({ path, isAdded, keeps }: ControllerField): boolean =>

@@ -11,14 +11,31 @@ import { filledCount, isByAutoscaler, scaleOf } from "./replicas.ts";
  * is replaced as a whole, so if the rest of it differs, it is sent with the filled values.
  */
 export function keepingFilled(tree: KubeObject, live: KubeObject, filled: readonly Filled[]): KubeObject {
-  const whole = filled.reduce((object, { inTree, value }) => withValue(object, inTree, value), tree);
-  const isOmitted = ({ inTree, inLive, unit: { length }, isLeft }: Filled): boolean =>
-    isLeft && equalJson(valueAt(whole, inTree.slice(0, length)), valueAt(live, inLive.slice(0, length)));
-  const kept = filled.filter((each) => !isOmitted(each)).map(({ inLive }) => markOfField(inLive));
+  const whole = withFilled(tree, filled);
+  const isOmitted = (each: Filled): boolean => each.isLeft && isWhole(each, whole, live);
+  const kept = filled.filter((each) => !isOmitted(each)).map(({ unit, inTree }) => markOfField(unit, inTree));
   const rest = filled
     .filter(isOmitted)
     .reduce((object, { inTree, unit }) => withValue(object, inTree.slice(0, unit.length), undefined), whole);
   return withNote(rest, { ...noteOf(tree), kept });
+}
+
+/**
+ * The filled values that a comparison may ignore. If another manager has also changed the rest of an atomic list or map, that
+ * is its drift, and hiding a part of it would hide the manager.
+ */
+export function ignoredInComparison(tree: KubeObject, pair: Pair): readonly Filled[] {
+  const filled = findFilled(tree, pair);
+  const whole = withFilled(tree, filled);
+  return filled.filter((each) => !each.isLeft || isWhole(each, whole, pair.live));
+}
+
+function withFilled(tree: KubeObject, filled: readonly Filled[]): KubeObject {
+  return filled.reduce((object, { inTree, value }) => withValue(object, inTree, value), tree);
+}
+
+function isWhole({ inTree, inLive, unit: { length } }: Filled, whole: KubeObject, live: KubeObject): boolean {
+  return equalJson(valueAt(whole, inTree.slice(0, length)), valueAt(live, inLive.slice(0, length)));
 }
 
 /**

@@ -92,7 +92,7 @@ function isOurs(live: KubeObject, identity: ObjectIdentity): boolean {
 
 function isKept(live: KubeObject): boolean {
   const { kept } = noteOf(live);
-  return kept.length > 0 && kept.includes(markOfField(POINTER));
+  return kept.length > 0 && kept.includes(markOfField(UNIT, POINTER));
 }
 
 /** Undefined if the manifest's count applies in any case: nobody has scaled the workload, or that count has changed. */
