@@ -51,8 +51,7 @@ export function substituteObject(object: JsonObject, substitute: Substitute, fie
     const value = isPlain ? typed(result, takesOnlyText(path.join(" ")) ? "text" : "any") : chomped(result, text);
     if (fields === undefined || (isPlain && QUOTED.test(trimmed(result)))) return value;
     const lines = BASE64.test([object.kind, ...path].join(" ")) ? "" : substitute(text, path, true);
-    if (lines.split("\n").length > result.split("\n").length && fields.isQuoted(text, path)) return lines;
-    return staysText(value, { text, result, path }, fields) ? trimmed(result) : value;
+    return kept(value, { text, result, path, lines }, fields);
   };
 
   const keyOf = (text: string, path: ScalarPath): string => {
@@ -85,16 +84,34 @@ function isPlainScalar(text: string): boolean {
   return !NOT_PLAIN.test(text) && !SPECIAL.test(text);
 }
 
+/** Corrects Flux's value where that has lost a part of the text. `lines` is the result with its line breaks. */
+function kept(
+  value: unknown,
+  scalar: { readonly text: string; readonly result: string; readonly path: ScalarPath; readonly lines: string },
+  fields: Fields,
+): unknown {
+  const { text, result, path, lines } = scalar;
+  const isText = typeof value === "string" || staysText(value, scalar, fields);
+  // Spaces around a password are a part of it.
+  const losesSpaces = isText && isPlainScalar(text) && lines !== "" && result !== trimmed(result);
+  const losesLines = lines.split("\n").length > result.split("\n").length;
+  if ((losesSpaces || losesLines) && fields.isQuoted(text, path)) return lines;
+  return isText && typeof value !== "string" ? trimmed(result) : value;
+}
+
 /** Whether a result that YAML reads as a number or boolean is meant as text. */
 function staysText(
   value: unknown,
   { text, result, path }: { readonly text: string; readonly result: string; readonly path: ScalarPath },
   { typeAt, isQuoted }: Fields,
 ): boolean {
-  if (typeof value === "string" || value === null) return false;
+  if (value === null) return false;
   const type = typeAt(path);
   if (type !== "free-form") return type === "text";
-  return typeof value !== "boolean" && String(value) !== trimmed(result) && isQuoted(text, path);
+  // The API server stores an integer of more than 64 bits as a float.
+  const isExact =
+    String(value) === trimmed(result) && (typeof value !== "bigint" || BigInt.asIntN(64, value) === value);
+  return typeof value !== "boolean" && !isExact && isQuoted(text, path);
 }
 
 /** Flux has a text of several lines as a block scalar, which drops last lines that have become empty. */
