@@ -77,7 +77,7 @@ describe.skipIf(LACKS_GIT)("plan --base", () => {
 
     expect(changes).toMatchObject([
       { environments: ["dev", "prod"], steps: [] },
-      { environments: ["new"], summary: { create: 2 } },
+      { environments: ["new"], summary: { create: 2 }, problems: [] },
       { environments: ["test"], steps: [], notCompared: [{ cause: "environment" }] },
     ]);
   });
@@ -86,6 +86,26 @@ describe.skipIf(LACKS_GIT)("plan --base", () => {
     const { changes } = await new PullRequest(BASE).edit({ "_environments/prod/a.yaml": override("a", "own") }).json();
 
     expect(changes.map(linesOf)).toEqual([["apply ConfigMap default/a"]]);
+    expect(changes[0]?.problems).toEqual([]);
+  });
+
+  it("exits with 1 if a removal is only held", async () => {
+    const { code, changes } = await new PullRequest(BASE).edit({ "a.yaml": "" }).json();
+
+    expect([code, changes[0]?.held.objects.length]).toEqual([1, 1]);
+  });
+
+  it("does not compare a submodule, on either side", async () => {
+    const request = new PullRequest(BASE);
+    const { repository } = request;
+    repository.git("update-index", "--add", "--cacheinfo", `160000,${repository.git("rev-parse", "HEAD")},addons/vend`);
+    repository.git("commit", "-m", "Add a submodule");
+
+    for (const edits of [{}, { "vend/c.yaml": labelled("c") }]) {
+      const { code, changes } = await request.edit(edits).json();
+      expect(code).toBe(1);
+      expect(changes).toMatchObject([{ steps: [], notCompared: [{ message: expect.stringContaining("vend") }] }]);
+    }
   });
 
   it("shows a hold that an unchanged add-on causes, without a command to confirm it", async () => {

@@ -70,7 +70,7 @@ export const planCommand: Command = {
   ],
   exitCodes: [
     { code: EXIT.ok, meaning: "no changes" },
-    { code: EXIT.changes, meaning: "there are changes; or --base could not compare something" },
+    { code: EXIT.changes, meaning: "there are changes; or --base holds a deletion, or could not compare something" },
     {
       code: EXIT.user,
       meaning: "files have errors, so the plan is incomplete; or --may-remove does not allow a removal",
@@ -132,7 +132,10 @@ async function review(invocation: BackedInvocation, base: string, limit: number 
   await requireAnnounced({ path, removedAddons }, invocation.allOf("may-remove"));
   if (changes.some(({ problems }) => problems.length > 0)) return EXIT.user;
   // What was not compared may change.
-  const mayChange = changes.some((each) => hasChanges(each) || each.notCompared.length + each.encrypted.length > 0);
+  const mayChange = changes.some(
+    (each) =>
+      hasChanges(each) || [each.notCompared, each.encrypted, each.held.objects].some(({ length }) => length > 0),
+  );
   return mayChange ? EXIT.changes : EXIT.ok;
 }
 

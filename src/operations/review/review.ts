@@ -1,4 +1,5 @@
 // `keelson plan --base`: compares a checkout with a Git revision, for each environment, without a cluster or a key.
+import { existsSync, realpathSync } from "node:fs";
 import { join } from "node:path";
 import { describeAbsence, environmentError } from "../../addons/index.ts";
 import { linkedController } from "../../async/index.ts";
@@ -62,15 +63,13 @@ export async function review(
       `DIR="${path}": --base needs the whole add-on directory, in a Git working tree`,
       { object: "DIR" },
     );
-  const head = await loadRevision(
-    settings,
-    { root: path, boundary: workingTreeOf(path), fileSystem: nodeFileSystem },
-    io,
-  );
-  const absence = describeAbsence(head.files);
-  if (absence !== undefined) throw new KeelsonError("Unreadable", absence, { object: path });
+  if (!existsSync(path)) throw new KeelsonError("Unreadable", `${path} does not exist: correct DIR`, { object: path });
   const commit = await readLocalCommit({ path, revision, environment: io.environment }, io.signal);
   try {
+    const fileSystem = without(commit.submodules.map((each) => join(realpathSync(path), each)));
+    const head = await loadRevision(settings, { root: path, boundary: workingTreeOf(path), fileSystem }, io);
+    const absence = describeAbsence(head.files);
+    if (absence !== undefined) throw new KeelsonError("Unreadable", absence, { object: path });
     const base = commit.files && (await loadRevision(settings, commit.files, io));
     const cases = await casesOf({ base, head }, settings);
     const { outcomes, kubeVersion } = await compareAll(cases, { settings, io, nothing: withoutFiles(head).files });
@@ -78,17 +77,29 @@ export async function review(
       addon === undefined
         ? outcomes
         : outcomeOfAddon(outcomes, { addon, path, sides: cases.map(({ sides }) => sides) });
+    const ofSubmodules = commit.submodules.map((folder) => ({
+      cause: "base" as const,
+      message: `${folder} is a Git submodule, whose files the base lacks: review that repository`,
+    }));
     return {
       version: 1,
       base: { revision, commit: commit.commit, ...(base === undefined && { isEmpty: true }) },
       path,
       kubeVersion,
       unknown: [...UNKNOWN, ...(settings.overrides.length > 0 ? ["changes in the directories of --overrides"] : [])],
-      changes: grouped(cases, shown),
+      changes: grouped(cases, shown).map((each) => ({ ...each, notCompared: [...each.notCompared, ...ofSubmodules] })),
     };
   } finally {
     commit.close();
   }
+}
+
+/** The machine's files without these folders. */
+function without(folders: readonly string[]): typeof nodeFileSystem {
+  return {
+    ...nodeFileSystem,
+    list: (directory) => nodeFileSystem.list(directory).filter(({ name }) => !folders.includes(join(directory, name))),
+  };
 }
 
 /** Reads the files once, with all environments. */

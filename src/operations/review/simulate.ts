@@ -1,5 +1,5 @@
 // Runs the life cycle on a built-in API server: applies the base, and then plans the checkout.
-import type { ProblemReport } from "../../addons/index.ts";
+import { namesOf, type ProblemReport, writeEnvironment } from "../../addons/index.ts";
 import { linkedController, systemClock } from "../../async/index.ts";
 import { silentLogger } from "../../log/index.ts";
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
@@ -94,6 +94,7 @@ export async function simulate(subject: Subject, simulator: Simulator): Promise<
     const failed = applied.objects.flatMap(({ outcome, file = "", line = 0, message = "" }) =>
       outcome === "failed" ? { file, line, message } : [],
     );
+    await writeEnvironment({ client, signal }, namesOf(simulator.options.set), optionsOf(sides.head).environment ?? []);
     const prediction = await open(sides.head, portsOf(sides.head));
     const plan = await planOpened(prediction, optionsOf(sides.head), signal);
     const objects = { base, head: prediction.opened.directory.snapshot.objects };

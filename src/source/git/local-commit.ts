@@ -16,6 +16,8 @@ export interface LocalCommit {
   readonly commit: string;
   /** Undefined if the commit does not have the folder. */
   readonly files: { readonly root: string; readonly boundary: string; readonly fileSystem: FileSystem } | undefined;
+  /** The submodules below the folder, relative to it. The commit lacks their files. */
+  readonly submodules: readonly string[];
   /** Frees the copy of the files. */
   close(): void;
 }
@@ -63,10 +65,10 @@ export async function readLocalCommit(
   const folder = relative(top, realpathSync(path));
   const output = ScratchFile.anonymous([environment.TMPDIR || tmpdir()]);
   try {
-    const tree = await readCheckedOut({ git }, { commit, folder }, output);
+    const { tree, submodules = [] } = (await readCheckedOut({ git }, { commit, folder }, output)) ?? {};
     const root = posix.join(TREE_ROOT, folder);
     const files = tree && { root, boundary: TREE_ROOT, fileSystem: fileSystemOf(() => tree) };
-    return { commit, files, close: () => output.close() };
+    return { commit, files, submodules, close: () => output.close() };
   } catch (error) {
     output.close();
     if (!isKeelsonError(error, "InvalidArtifact", "Unreadable")) throw error;

@@ -54,10 +54,13 @@ export async function readCheckedOut(
   workspace: GitRunner,
   { commit, folder }: { readonly commit: string; readonly folder: string },
   output: ScratchFile,
-): Promise<FileTree | undefined> {
+): Promise<{ readonly tree: FileTree; readonly submodules: readonly string[] } | undefined> {
   const [listing, tree, added] = [new CommitTree(workspace, commit), new FileTree(), new Set<string>()];
   let entries = await listing.below(folder);
   if (entries.length === 0) return undefined;
+  const submodules = entries.flatMap(({ mode, path }) =>
+    mode === SUBMODULE ? posix.relative(`/${folder}`, `/${path}`) : [],
+  );
   while (entries.length > 0) {
     const targets = new Set<string>();
     for (const [{ path }, member] of await copyBlobs(workspace, entries, output)) {
@@ -72,7 +75,7 @@ export async function readCheckedOut(
     entries = found.filter(({ path }) => !added.has(path) && added.add(path));
   }
   await addSharedFiles(tree, { workspace, listing, folder, output, added });
-  return tree;
+  return { tree, submodules };
 }
 
 interface Reading {
