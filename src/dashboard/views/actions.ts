@@ -81,7 +81,9 @@ export class DashboardControls implements DashboardActions {
         const pin = resumed(view.status(), request.addon);
         if (pin === undefined) return refusal("No revision is pinned.");
         const preview = await this.#fromPlan(request, signal, (plan) => previewResume(pin, plan));
-        return { ...preview, source: view.sourceDigest(request.addon) };
+        const ended = request.addon === undefined ? (view.status().pins ?? []).filter((each) => each !== pin) : [];
+        const others = ended.map(({ addon, revision }) => `The pin of ${addon} to revision ${revision} ends too.`);
+        return { ...preview, warnings: [...others, ...preview.warnings], source: view.sourceDigest(request.addon) };
       }
       case "retry":
         return view.status().addons?.some(({ name }) => name === request.addon) === true

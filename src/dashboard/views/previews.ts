@@ -94,7 +94,12 @@ export function previewRollback(diff: RevisionDiff, plan: PlanReport, addon: str
   );
   const steps = [...planned.steps, ...possible];
   const summary = `${addon ?? "The set"} is rolled back to revision ${to} (${differing(steps)}) and stays pinned until you resume.`;
-  const warnings = ["Changes to its files wait until then.", ...planned.warnings, ...warningsOf(steps), ...ofDiff];
+  const warnings = [
+    "Changes to its files wait until you resume.",
+    ...planned.warnings,
+    ...warningsOf(steps),
+    ...ofDiff,
+  ];
   if (keptCrds !== undefined) warnings.push(`These CRDs keep their newest version: ${keptCrds.join(", ")}.`);
   if (skippedHooks !== undefined) warnings.push(`These hooks do not run: ${skippedHooks.join(", ")}.`);
   if (addon === undefined)
@@ -158,10 +163,13 @@ function plannedFor(plan: PlanReport, addon: string | undefined): Pick<Preview, 
     const action = actionOf(step);
     if (!deletes(action) && !isMeant(step.addon)) return [];
     const changes = step.action === "apply" ? changesOf(step.diff) : [];
-    return { ...stepOf(action, step.object, step.reason), changes };
+    return {
+      ...stepOf(action, step.object, step.restarts ? `its Pods restart: ${step.reason}` : step.reason),
+      changes,
+    };
   });
   const warnings = [
-    ...(plan.packages ?? []).flatMap(({ name }) => (isMeant(name) ? upgradeWarning(name) : [])),
+    ...(plan.packages ?? []).flatMap((each) => (isMeant(each.name) ? packageWarnings(each) : [])),
     ...(plan.warnings ?? []).flatMap((each) => (isMeant(each.addon) ? shortText(each.message) : [])),
     ...plan.problems.flatMap(({ addon: name, file, message }) =>
       file !== "" && isMeant(name ?? addonOfFile(file)) ? shortText(`${file}: ${message}`) : [],
@@ -188,8 +196,15 @@ function actionOf({ action, uid, recreates }: StepReport): PlannedStep["action"]
   return action;
 }
 
-function upgradeWarning(name: string): string {
-  return `The chart of ${name} is installed or upgraded. That can run hooks and replace generated values.`;
+function packageWarnings({
+  name,
+  hooks,
+  replaced = [],
+}: NonNullable<PlanReport["packages"]>[number]): readonly string[] {
+  return [
+    ...(hooks.length === 0 ? [] : [`These hooks of ${name} run: ${hooks.join(", ")}.`]),
+    ...(replaced.length === 0 ? [] : [`These generated values of ${name} are replaced: ${replaced.join(", ")}.`]),
+  ].map((text) => shortText(text));
 }
 
 function numberOf({ engine }: Pick<AddonView, "engine">, target: PauseTargetView): number {
