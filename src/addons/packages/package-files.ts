@@ -55,6 +55,9 @@ export class PackageFiles {
   readonly #changing: ChangingPackages;
   #written: readonly FoundPackage[] = [];
   #byName: ReadonlyMap<string, FoundPackage> = new Map();
+  /** Those of `#byName` that read values from the cluster. */
+  #withReferences: readonly FoundPackage[] = [];
+  #offeredFrom: readonly unknown[] = [];
   readonly #resolutions: WeakMap<FoundPackage, Resolution> = new WeakMap();
   readonly #offerOf: WeakMap<ResolvedPackage, Offer> = new WeakMap();
   #offers: ReadonlyMap<string, Offer> = new Map();
@@ -101,9 +104,12 @@ export class PackageFiles {
       if (known === undefined) this.#offerOf.set(found, offer);
       return offer;
     };
-    const packages = [...this.#byName.values()];
-    if (packages.length !== before.size || packages.some((each) => before.get(nameOf(each)) !== offerOf(each)))
-      this.#offers = new Map(packages.map((each) => [nameOf(each), offerOf(each)]));
+    // While the files and the records stay, only values from the cluster can change an offer.
+    const inputs = [this.#byName, this.#ports.view.state.addons];
+    const due = haveSameItems(inputs, this.#offeredFrom) ? this.#withReferences : [...this.#byName.values()];
+    if (this.#byName.size !== before.size || due.some((each) => before.get(nameOf(each)) !== offerOf(each)))
+      this.#offers = new Map([...this.#byName].map(([name, each]) => [name, offerOf(each)]));
+    this.#offeredFrom = inputs;
     return this.#offers;
   }
 
@@ -117,6 +123,7 @@ export class PackageFiles {
     this.#written = packages;
     // If two packages have the same name, the first one counts.
     this.#byName = new Map(packages.toReversed().map((each) => [nameOf(each), each]));
+    this.#withReferences = [...this.#byName.values()].filter((each) => referencesOf(each).length > 0);
     this.#changing.take(packages, snapshot);
     this.#values.keepOnly(packages);
   }
