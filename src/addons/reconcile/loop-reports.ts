@@ -74,13 +74,16 @@ export class LoopReports {
     this.#parts.confirmations.follow();
     const engine = this.#parts.engine.status();
     this.#options.listener.onEngineStatus?.(engine);
-    const stages = stagesOf(this.#parts);
+    const { cycle, packages } = this.#parts;
+    const { views } = packages;
+    const stages = stagesOf({ cycle, packages: { views, errorOf: (name) => packages.errorOf(name) } });
     this.#options.listener.onStages?.(stages);
     return loopStatus(this.#parts, {
       ...this.#options,
       ...options,
       engine,
       stages,
+      packages: views,
       memory: this.#memory,
       journal: this.#ports.journal?.state.path,
       clock: this.#ports.clock,

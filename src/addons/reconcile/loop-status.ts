@@ -26,7 +26,8 @@ const SHORT_DIGEST = 12;
 /** The inputs of a status report that do not come from `SetParts`. */
 export interface LoopStatusContext
   extends Pick<SetOptions, "set" | "instance" | "path" | "prune" | "rollbackAfterMs">,
-    Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete"> {
+    Pick<StatusInput, "engine" | "isUrgentOnly" | "isComplete">,
+    Required<Pick<StatusInput, "packages">> {
   readonly leader?: LeaderReport | undefined;
   readonly stages: Stages;
   readonly memory: ChangeMemory;
@@ -59,7 +60,6 @@ export function loopStatus(
     },
     addons: source?.addons,
     snapshot: source?.snapshot,
-    packages: parts.packages.views,
     stages,
     delayed: new Set(health.dependencies.flatMap(({ addon, object }) => (object === undefined ? [] : addon))),
     pausedEdits: pausedEdits(cycle),
