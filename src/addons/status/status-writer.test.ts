@@ -20,12 +20,14 @@ describe("StatusWriter", () => {
   let stop: AbortController;
   let errors: KeelsonError[];
   let desired: number;
+  let path: string;
   let state: EngineState;
   beforeEach(async () => {
     server = await startConfigMapServer();
     stop = new AbortController();
     errors = [];
     desired = 1;
+    path = "/addons";
     state = { missing: { broken: [], wasEmpty: false, missing: [] }, kinds: ["ConfigMap"], confirmed: [] };
   });
   afterEach(() => stop.abort());
@@ -39,7 +41,7 @@ describe("StatusWriter", () => {
           statusReport({
             set: "",
             instance,
-            path: "/addons",
+            path,
             engine: engineStatus({ desired }),
             addons: undefined,
             snapshot: snapshotOf({}),
@@ -75,6 +77,17 @@ describe("StatusWriter", () => {
 
     expect(written().summary.desired).toBe(1);
     expect(decodeState(server.objects.get(MAP)?.data.state)).toEqual(state);
+  });
+
+  it.each([
+    [10_000, true],
+    [30_000, false],
+  ])("indents a status of %d characters: %s", async (length, isIndented) => {
+    path = "/".repeat(length);
+
+    await writerOf().flush(term());
+
+    expect(server.objects.get(MAP)?.data["status.json"]?.includes("\n")).toBe(isIndented);
   });
 
   it("does not wait that second if no burst is to come", async () => {

@@ -45,8 +45,11 @@ const UNDER_WAY_MS = 5_000;
 const RETRY = { baseMs: 10_000, maxMs: 10_000, jitter: 0 } as const;
 /** The minimum time between writes if only readiness or drift has changed. Readiness flaps, and drift comes in bursts. */
 const MIN_WRITE_INTERVAL_MS = 5_000;
-/** Indent the stored JSON only up to this length. Nobody reads a longer status by hand, so indentation would only add size. */
-const INDENTED = 200_000;
+/**
+ * Indent the stored JSON only up to this length. Nobody reads a longer status by hand, and etcd stores all of it again with
+ * each update of the state.
+ */
+const INDENTED = 20_000;
 
 /**
  * Keeps the status ConfigMap up to date. Batches a burst of changes into one write, and skips the write if nothing changed.
