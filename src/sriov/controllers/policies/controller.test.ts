@@ -270,6 +270,7 @@ describe("a field that Keelson does not implement", () => {
       ],
     });
     expect(await specOf("n1")).toEqual([]);
+    expect(Object.values((await fixture.find(NODES, "n1"))?.metadata.labels ?? {})).toContain("Disabled");
 
     await fixture.edit(POLICIES, "a", { spec: { devlinkParams: { params: [] } } });
     await eventually(async () => expect(await specOf("n1")).toEqual(["ens0 4", "ens1 4"]));

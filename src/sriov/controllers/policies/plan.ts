@@ -306,8 +306,10 @@ export function isPluginDifferent({ livePlugin, plugin }: NodePlan): boolean {
 }
 
 /** The device plugin label that the node should have. */
-export function desiredLabel({ node, plugin, isSelected }: NodePlan): string | undefined {
+export function desiredLabel({ isFrozen, livePlugin, node, plugin, isSelected }: NodePlan): string | undefined {
   if (!isSelected) return undefined;
+  // A new node that is held has no resources, as any other without a policy.
+  if (isFrozen && livePlugin === undefined) return pluginLabelOf(node) ?? "Disabled";
   if (plugin === undefined) return pluginLabelOf(node);
   return plugin.hasResources ? "Enabled" : "Disabled";
 }
