@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { dependenciesOf, heldBack, type Ordered, reachable } from "./order.ts";
+import { reachable } from "../object/index.ts";
+import { dependenciesOf, heldBack, type Ordered } from "./order.ts";
 
 function node(name: string | undefined, more: Partial<Ordered> = {}, ...objects: object[]): Ordered {
   const placed = objects.map((each) => ({ apiVersion: "v1", metadata: { namespace: "a", name: "data" }, ...each }));

@@ -1,7 +1,7 @@
 // Turns the dependencies of Flux and Argo CD into those of packages. Theirs are often met once an object is applied, and
 // Keelson's only once it is ready. So a dependency is left out if it could never be met.
 
-import { fieldOf, type KubeObject, parseApiVersion } from "../object/index.ts";
+import { fieldOf, type KubeObject, parseApiVersion, reachable } from "../object/index.ts";
 import { listAt, textAt } from "./declaration.ts";
 
 /** A release, Kustomization or Application. The lists have the ids of others. */
@@ -76,13 +76,6 @@ export function heldBack(candidates: ReadonlyMap<string, ReadonlyMap<string, str
     }
   }
   return held;
-}
-
-/** The items that `next` leads to from `first`, with those. */
-export function reachable<T>(first: Iterable<T>, next: (item: T) => Iterable<T>): ReadonlySet<T> {
-  const found = new Set(first);
-  for (const item of found) for (const other of next(item)) found.add(other);
-  return found;
 }
 
 /** For each package, those without which it may never be ready. */

@@ -3,7 +3,7 @@
 import { MANAGER_KINDS, releaseOfHelmRelease } from "../addons/index.ts";
 import type { Settings } from "../config/index.ts";
 import { isKeelsonError } from "../errors/index.ts";
-import { fieldOf } from "../object/index.ts";
+import { fieldOf, reachable } from "../object/index.ts";
 import { ChartOrigins } from "../operations/index.ts";
 import type { Term } from "../runtime/index.ts";
 import { type OperationIo, renderSettings } from "../setup/index.ts";
@@ -18,7 +18,6 @@ import { readKustomizations } from "./flux/units.ts";
 import { idOf, type ListedRelease, matches, selectReleases } from "./helm/releases.ts";
 import { releaseUnits } from "./helm/units.ts";
 import { PackageNames } from "./names.ts";
-import { reachable } from "./order.ts";
 import { keyOf, type Manager, type Unit } from "./unit.ts";
 
 /** The arguments of `keelson import`. */

@@ -115,6 +115,7 @@ export { haveSameItems, memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";
 export { portableContentOf } from "./portable-content.ts";
+export { reachable } from "./reachable.ts";
 export { parseReadyWhen, READY_WHEN_ANNOTATION, type ReadyWhen } from "./ready-when.ts";
 export {
   apiVersionOf,

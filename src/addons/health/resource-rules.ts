@@ -1,5 +1,5 @@
 import { addonOf, type ManifestObject } from "../../manifest/index.ts";
-import { describeRef, groupKindKey, parseRefKey, READY_WHEN_ANNOTATION } from "../../object/index.ts";
+import { describeRef, groupKindKey, parseRefKey, READY_WHEN_ANNOTATION, reachable } from "../../object/index.ts";
 import { operatorRulesOf } from "../../readiness/index.ts";
 import {
   type Addon,
@@ -139,7 +139,7 @@ function withDependents({ state: { addons }, nameOf }: Situation, name: string):
     [...awaitedBy(addon), ...gatedIn(activeOf(addon).manifests).flatMap(([, { after = [] }]) => after)].map(
       (each) => nameOf?.(each) ?? each,
     );
-  const found = new Set([name]);
-  for (const each of found) for (const [other, addon] of addons) if (awaited(addon).includes(each)) found.add(other);
-  return found;
+  return reachable([name], (each) =>
+    [...addons].flatMap(([other, addon]) => (awaited(addon).includes(each) ? other : [])),
+  );
 }

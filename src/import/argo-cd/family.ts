@@ -1,7 +1,6 @@
 // Says which Applications and ApplicationSets create which, and in what order. Does no I/O.
 
-import { type KubeObject, managerMarksOf } from "../../object/index.ts";
-import { reachable } from "../order.ts";
+import { type KubeObject, managerMarksOf, reachable } from "../../object/index.ts";
 import { APPLICATION_SET, type Application, ARGO_GROUP } from "./application.ts";
 
 const WAVE = "argocd.argoproj.io/sync-wave";

@@ -2,7 +2,7 @@
 import { matchingAddons, SYSTEM_NAMESPACE } from "../../addons/index.ts";
 import { isKeelsonError } from "../../errors/index.ts";
 import { type ManifestObject, namespaceOf } from "../../manifest/index.ts";
-import { digestOf, type ObjectRef, refKey, stringifyJson } from "../../object/index.ts";
+import { digestOf, type ObjectRef, reachable, refKey, stringifyJson } from "../../object/index.ts";
 import { namedObjects, referencesOf } from "../../source/index.ts";
 import { refAsWritten } from "../offline/lint.ts";
 import { awaitedNames, type Override, renderedPackage, type Side, type Sides, type SourceAddon } from "./side.ts";
@@ -27,25 +27,28 @@ export function changedAddons(sides: Sides): ReadonlySet<string> {
 }
 
 /** Adds the packages that read a ConfigMap or Secret of one of these add-ons. */
-export function withReaders({ base, head }: Sides, names: ReadonlySet<string>): ReadonlySet<string> {
-  const all = new Set(names);
-  for (const name of all)
-    for (const side of [base, head]) {
-      const provider = side.addons.get(name);
-      for (const reader of side.addons.values()) if (provider && provides(provider, reader)) all.add(reader.name);
-    }
-  return all;
+export function withReaders(sides: Sides, names: ReadonlySet<string>): ReadonlySet<string> {
+  return withRelated(sides, names, provides);
 }
 
 /** Adds the add-ons that declare the ConfigMaps and Secrets which these read. */
-export function withProviders({ base, head }: Sides, names: Iterable<string>): ReadonlySet<string> {
-  const all = new Set(names);
-  for (const name of all)
-    for (const side of [base, head]) {
-      const reader = side.addons.get(name);
-      for (const provider of side.addons.values()) if (reader && provides(provider, reader)) all.add(provider.name);
-    }
-  return all;
+export function withProviders(sides: Sides, names: Iterable<string>): ReadonlySet<string> {
+  return withRelated(sides, names, (reader, provider) => provides(provider, reader));
+}
+
+function withRelated(
+  { base, head }: Sides,
+  names: Iterable<string>,
+  isRelated: (own: SourceAddon, other: SourceAddon) => boolean,
+): ReadonlySet<string> {
+  return reachable(names, (name) =>
+    [base, head].flatMap(({ addons }) => {
+      const own = addons.get(name);
+      return own === undefined
+        ? []
+        : [...addons.values()].flatMap((other) => (isRelated(own, other) ? other.name : []));
+    }),
+  );
 }
 
 function provides(provider: SourceAddon, { found, name: reader }: SourceAddon): boolean {
