@@ -2,9 +2,10 @@
 // applies them.
 
 import { isAborted, isKeelsonError } from "../errors/index.ts";
-import { fieldOf, isJsonObject, type KubeObject, parseApiVersion, parseJson } from "../object/index.ts";
+import { fieldOf, isJsonObject, type KubeObject, parseApiVersion } from "../object/index.ts";
+import { readSchemas, resolvedSchema, schemaOfKind } from "../render/index.ts";
 import type { Term } from "../runtime/index.ts";
-import { listAt, mappingAt, textAt, valueAt } from "./declaration.ts";
+import { mappingAt } from "./declaration.ts";
 
 type Path = readonly (string | number)[];
 
@@ -27,18 +28,9 @@ export class UnknownFields {
     const read = this.#schemas.get(apiVersion) ?? schemasOf(apiVersion, term);
     this.#schemas.set(apiVersion, read);
     const schemas = await read;
-    const isOwn = (each: unknown): boolean =>
-      textAt(each, "group") === group && textAt(each, "version") === version && textAt(each, "kind") === kind;
-    const root = Object.values(Object(schemas)).find((each) =>
-      listAt(each, "x-kubernetes-group-version-kind").some(isOwn),
-    );
+    const root = schemaOfKind(schemas, { group, version, kind });
     return absent.filter((path) => isUnknown(path, root, schemas));
   }
-}
-
-/** A path as a JSON pointer. */
-export function pointerOf(path: Path): string {
-  return path.map((step) => `/${String(step).replaceAll("~", "~0").replaceAll("/", "~1")}`).join("");
 }
 
 function absentIn(written: unknown, live: unknown, path: Path): readonly Path[] {
@@ -51,8 +43,7 @@ function absentIn(written: unknown, live: unknown, path: Path): readonly Path[] 
 }
 
 function isUnknown([step, ...rest]: Path, written: unknown, schemas: unknown): boolean {
-  const reference = textAt(written, "$ref") || textAt(listAt(written, "allOf")[0], "$ref");
-  const schema = reference === "" ? written : fieldOf(schemas, reference.replace(/.*\//, ""));
+  const schema = resolvedSchema(written, schemas);
   if (step === undefined || schema === undefined) return false;
   if (typeof step === "number") return isUnknown(rest, fieldOf(schema, "items"), schemas);
   const properties = mappingAt(schema, "properties");
@@ -65,10 +56,7 @@ function isUnknown([step, ...rest]: Path, written: unknown, schemas: unknown): b
 /** Without the document, the comparison with the cluster reports the field. */
 async function schemasOf(apiVersion: string, { client, signal }: Term): Promise<unknown> {
   try {
-    const { body } = await client.raw("GET", `/openapi/v3/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion}`, {
-      signal,
-    });
-    return valueAt(parseJson(body), "components.schemas");
+    return await readSchemas(client, apiVersion, signal);
   } catch (error) {
     if (!isKeelsonError(error) || isAborted(error)) throw error;
     return undefined;

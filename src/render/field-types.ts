@@ -1,9 +1,10 @@
 // Which type a field of an object takes, by the source's CRDs or the cluster's OpenAPI documents.
 import { isKeelsonError } from "../errors/index.ts";
 import { isBuiltIn, type ManifestObject, treeOf } from "../manifest/index.ts";
-import { fieldOf, type JsonObject, parseApiVersion, parseJson } from "../object/index.ts";
+import { fieldOf, type JsonObject, parseApiVersion } from "../object/index.ts";
 import type { FieldType, ScalarPath } from "../source/index.ts";
 import type { RenderClient } from "./helm-reads.ts";
+import { readSchemas, resolvedSchema, schemaOfKind } from "./open-api.ts";
 
 /** The type of each field of one kind. */
 export type TypeAt = (path: ScalarPath) => FieldType;
@@ -31,11 +32,7 @@ export class FieldTypes {
     const reading = this.#documents.get(apiVersion) ?? this.#read(apiVersion);
     this.#documents.set(apiVersion, reading);
     const schemas = await reading;
-    const isWanted = (each: unknown): boolean =>
-      Object.entries(wanted).every(([key, value]) => fieldOf(each, key) === value);
-    const root = Object.values(Object(schemas)).find((each) =>
-      [fieldOf(each, "x-kubernetes-group-version-kind")].flat().some(isWanted),
-    );
+    const root = schemaOfKind(schemas, wanted);
     if (root === undefined && isBuiltIn(apiVersion, wanted.kind)) return () => "other";
     return (path) => typeIn(root, path, schemas);
   }
@@ -49,9 +46,7 @@ export class FieldTypes {
   }
 
   async #read(apiVersion: string): Promise<unknown> {
-    const path = `/openapi/v3/${apiVersion === "v1" ? "api" : "apis"}/${apiVersion.split("/").map(encodeURIComponent).join("/")}`;
-    const response = await this.#client?.raw("GET", path, { signal: this.#signal }).catch(unlessAbsent);
-    return response && fieldOf(fieldOf(parseJson(response.body), "components"), "schemas");
+    return this.#client && readSchemas(this.#client, apiVersion, this.#signal).catch(unlessAbsent);
   }
 }
 
@@ -61,8 +56,7 @@ export function unlessAbsent(error: unknown): undefined {
 }
 
 function typeIn(written: unknown, [step, ...rest]: ScalarPath, schemas: unknown): FieldType {
-  const reference = fieldOf([fieldOf(written, "allOf")].flat()[0], "$ref") ?? fieldOf(written, "$ref");
-  const schema = typeof reference === "string" ? fieldOf(schemas, reference.replace(/.*\//, "")) : written;
+  const schema = resolvedSchema(written, schemas);
   if (typeof step === "number") return typeIn(fieldOf(schema, "items"), rest, schemas);
   if (step !== undefined)
     return typeIn(

@@ -20,6 +20,7 @@ export { type CheckContext, checkValues, type LapsedValue, type ValuesCheck } fr
 export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
+export { readSchemas, resolvedSchema, schemaOfKind } from "./open-api.ts";
 export { describeField, fieldsOf, mapFields, placeOf, textsOf } from "./passwords/fields.ts";
 export { type Earlier, keptPasswords, type Obstacle, passwordsIn } from "./passwords/keep.ts";
 export { exchanged, type Passwords, withDropped } from "./passwords/passwords.ts";

@@ -1,8 +1,14 @@
 // What only the live objects of a Kustomization tell, as patches that select single objects.
 
-import { formatPath, type JsonObject, type KubeObject, type ObjectRef, parseApiVersion } from "../../object/index.ts";
+import {
+  formatPath,
+  type JsonObject,
+  jsonPointer,
+  type KubeObject,
+  type ObjectRef,
+  parseApiVersion,
+} from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import { pointerOf } from "../unknown-fields.ts";
 import { formatValues } from "../values-text.ts";
 import { isSkipped, leavingOut, stoppedPatch, targetOfRef } from "./counterparts.ts";
 import type { Survey, Surveyed } from "./survey.ts";
@@ -49,7 +55,7 @@ export async function livePatches(
     }
     for (const path of await context.unknownFields.of(manifest, live, context))
       patches.push({
-        patch: { target: targetOfRef(ref), patch: formatValues([{ op: "remove", path: pointerOf(path) }]) },
+        patch: { target: targetOfRef(ref), patch: formatValues([{ op: "remove", path: jsonPointer(path) }]) },
         note: `Flux ignores the unknown field ${formatPath(path)} of ${subject}, so a patch removes it: remove that patch when you correct the field`,
       });
   }
