@@ -5,7 +5,7 @@ import { type Render, renderId } from "../../history/index.ts";
 import { missingFrom } from "../../manifest/index.ts";
 import { holdsData, parseRefKey } from "../../object/index.ts";
 import { differences } from "../../render/index.ts";
-import { renderManifests } from "../../source/index.ts";
+import { renderManifests, substitutes } from "../../source/index.ts";
 import {
   type Addon,
   activeOf,
@@ -67,7 +67,9 @@ export async function renderChange(change: Change, programs: ProgramRenders): Pr
 async function outcomesOf(change: Change, programs: ProgramRenders): Promise<readonly Outcome[]> {
   const { found, addon, ports, client, signal, isPlan } = change;
   const { stored, ran, isUpgrade } = await pastOf(change);
-  const definitions = Array.from(ports.view.offered.objects.values(), ({ manifest }) => manifest);
+  const definitions = substitutes(found.descriptor)
+    ? Array.from(ports.view.offered.objects.values(), ({ manifest }) => manifest)
+    : [];
   const variables = { definitions, keepsLiveResults: ran === undefined };
   const renders = programs.rendersOf(found, { client, signal, isPlan, previous: ran?.objects, ...variables });
   const context = { client, signal, renders, overridden: ports.overridden, ...requestsOf(change) };
