@@ -254,9 +254,10 @@ function ifChangeIncomplete(situation: Situation, candidate: Candidate, survey: 
   const edited = survey.unfinishedSince(item?.removal?.generation ?? 0);
   const involved = [...(owner === undefined ? [] : [owner]), ...edited, ...survey.mentionersOf(key)];
   // A pinned add-on will not run its files, and a rollback does not wait for upgrades. Both only need to know what is declared.
-  // But the pin may keep out the edit that replaces another add-on's object.
-  const isExcused = ({ name }: Named): boolean =>
-    pinOf(situation, name) !== undefined && (name === item?.addon || !edited.some((each) => each.name === name));
+  // But its own pin may keep out the edit that replaces another add-on's object. A pin of the set covers both add-ons.
+  const keepsEditOut = (name: AddonName): boolean =>
+    name !== item?.addon && situation.requests.pins.has(name) && edited.some((each) => each.name === name);
+  const isExcused = ({ name }: Named): boolean => pinOf(situation, name) !== undefined && !keepsEditOut(name);
   const hasFinished = (other: Named): boolean =>
     candidate.isUndone || isExcused(other) ? survey.isKnown(other) : survey.hasRunFiles(other);
   const awaited = new Map(
