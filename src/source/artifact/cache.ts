@@ -8,10 +8,16 @@ import type { PullOptions } from "./puller.ts";
 import { ScratchFile } from "./scratch-file.ts";
 import type { Downloaded } from "./unpack.ts";
 
-// The cache is one file: the length of a JSON header (4 bytes), the header, and the layers or the Git pack. Nothing in it is
+// The cache is one file: the length of a JSON header (4 bytes), the header, and the layers or the Git packs. Nothing in it is
 // trusted: the signature and every digest are verified again when it is used.
 
 const MAX_HEADER_BYTES = 16 << 20;
+
+/** What {@link Cache.save} stores. */
+interface Download extends Pick<Downloaded, "manifest" | "signature"> {
+  /** Appends the layers or packs. */
+  readonly writeTo: (cache: ScratchFile) => void;
+}
 
 /** Keeps the last good download of one source across restarts. */
 export class Cache {
@@ -46,13 +52,13 @@ export class Cache {
     return undefined;
   }
 
-  /** Stores a download in the one of {@link folders} that contains its file. Warns if that fails. */
-  save(downloaded: Downloaded): void {
+  /** Stores a download in the one of {@link folders} that contains `place`. Warns if that fails. */
+  save(download: Download, place: string): void {
     if (this.#paths.length === 0) return;
     try {
-      const path = this.#paths.find((each) => downloaded.file.path.startsWith(`${dirname(each)}/`));
+      const path = this.#paths.find((each) => place.startsWith(`${dirname(each)}/`));
       if (path === undefined) this.#warn("the source is not cached, because no state directory is writable");
-      else saveCache(path, this.#address, downloaded);
+      else saveCache(path, this.#address, download);
     } catch (error) {
       this.#warn(`the source is not cached: ${messageOf(error)}`);
     }
@@ -60,7 +66,7 @@ export class Cache {
 }
 
 /** Replaces the cache file atomically. @throws if the file cannot be written */
-function saveCache(path: string, reference: string, { manifest, signature, file, offset }: Downloaded): void {
+function saveCache(path: string, reference: string, { manifest, signature, writeTo }: Download): void {
   const [folder, partial] = [dirname(path), `${basename(path)}.partial-`];
   for (const name of readdirSync(folder)) if (name.startsWith(partial)) rmSync(join(folder, name), { force: true });
   const header = Buffer.from(JSON.stringify({ reference, manifest: manifest.toString("base64"), signature }));
@@ -69,7 +75,7 @@ function saveCache(path: string, reference: string, { manifest, signature, file,
   const copy = new ScratchFile(join(folder, partial + randomUUID()), "wx+");
   try {
     copy.append(Buffer.concat([length, header]));
-    for (const chunk of file.chunks(offset, file.length - offset)) copy.append(chunk);
+    writeTo(copy);
     renameSync(copy.path, path);
   } finally {
     copy.close();

@@ -55,7 +55,7 @@ export class RegistryRemote implements Remote<Unpacked> {
       for (const layer of layers) await registry.download(layer, (chunk) => file.append(chunk), signal);
       const downloaded = { manifest, signature, file, offset: 0 };
       const unpacked = await unpack(downloaded, this.#cache.folders, signal);
-      this.#cache.save(downloaded);
+      this.#cache.save({ manifest, signature, writeTo: (cache) => cache.appendPart(file) }, file.path);
       return unpacked;
     } finally {
       file.close();

@@ -55,6 +55,21 @@ export class ScratchFile {
     this.#length += bytes.length;
   }
 
+  /** Appends a byte range of another file; by default, all of it. */
+  appendPart(other: ScratchFile, offset: number = 0, length: number = other.length - offset): void {
+    for (const chunk of other.chunks(offset, length)) this.append(chunk);
+  }
+
+  /** Appends the content of the file at `path`. */
+  appendFile(path: string): void {
+    const other = new ScratchFile(path, "r");
+    try {
+      this.appendPart(other);
+    } finally {
+      other.close();
+    }
+  }
+
   /** Reads `length` bytes at `offset`. Returns fewer bytes if the file ends first. */
   read(offset: number, length: number): Buffer {
     const buffer = Buffer.allocUnsafe(length);

@@ -1,11 +1,13 @@
+import { statSync } from "node:fs";
 import * as v from "valibot";
-import { isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
+import { isAborted, isKeelsonError, type KeelsonError, messageOf } from "../../errors/index.ts";
 import { Cache } from "../artifact/cache.ts";
 import { invalid } from "../artifact/manifest.ts";
 import type { Pulled, PullOptions, Remote, RemoteCheck } from "../artifact/puller.ts";
 import { ScratchFile } from "../artifact/scratch-file.ts";
 import type { Downloaded } from "../artifact/unpack.ts";
 import { accessTo, type GitCredentials, ownSshCommand, type Scheme, schemesOf } from "./access.ts";
+import { BaseCommit } from "./base-commit.ts";
 import { HistorySearch } from "./history-search.ts";
 import { readFolder } from "./read-folder.ts";
 import { type GitReference, isCommitId } from "./reference.ts";
@@ -44,10 +46,11 @@ const ID = v.pipe(v.string(), v.check(isCommitId));
 const CACHED_TIP = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ name: v.optional(v.string()), commit: ID, object: ID }),
+  // `packs` has the size of each pack that follows. Earlier releases stored one, without a size.
+  v.object({ name: v.optional(v.string()), commit: ID, object: ID, packs: v.optional(v.array(v.number())) }),
 );
 
-/** A Git repository. Each check resolves the ref. A new commit is fetched alone, verified, and its folder is read. */
+/** A Git repository. Each check resolves the ref. A new commit is fetched without its history, verified, and its folder is read. */
 export class GitRemote implements Remote<PulledCommit> {
   readonly address: string;
   readonly folder: string;
@@ -56,6 +59,8 @@ export class GitRemote implements Remote<PulledCommit> {
   readonly #options: GitRemoteOptions;
   readonly #cache: Cache;
   readonly #history: HistorySearch = new HistorySearch();
+  readonly #warn: (message: string) => void;
+  #base: BaseCommit | undefined;
   #ownSsh: string | undefined;
   /** The scheme with which the last request succeeded. */
   #scheme: Scheme = "Basic";
@@ -67,6 +72,7 @@ export class GitRemote implements Remote<PulledCommit> {
     this.folder = options.reference.folder;
     this.#options = options;
     this.#cache = new Cache(this.address, options, warn);
+    this.#warn = warn;
   }
 
   begin(signal: AbortSignal): RemoteCheck<PulledCommit> {
@@ -113,29 +119,63 @@ export class GitRemote implements Remote<PulledCommit> {
     throw firstRefusal;
   }
 
-  /** Downloads a commit, and returns the path of its pack. */
-  async #fetch(tip: Tip, connection: Connection): Promise<string> {
+  /** Downloads a commit, and returns the paths of the packs that have it. */
+  async #fetch(tip: Tip, connection: Connection): Promise<readonly string[]> {
+    const packs = await this.#fetchChanges(tip, connection);
+    if (packs !== undefined) return packs;
     try {
-      await fetchCommit(tip, connection);
-      return connection.workspace.packs()[0] ?? "";
+      connection.workspace.reset(tip.object);
+      return await fetchCommit(tip, connection);
     } catch (error) {
       if (!(error instanceof RequestError && error.needsRef)) throw error;
-      return this.#history.fetch(tip.commit, connection);
+      return [await this.#history.fetch(tip.commit, connection)];
     }
+  }
+
+  /** Downloads the changes since the base. Undefined if the commit has to be downloaded alone. */
+  async #fetchChanges(tip: Tip, connection: Connection): Promise<readonly string[] | undefined> {
+    if (this.#base === undefined) return undefined;
+    try {
+      this.#base.restore(connection.workspace);
+      return await fetchCommit(tip, connection);
+    } catch (error) {
+      // The base may be the cause: a server can refuse a commit that it has lost, and both count as the size and take space.
+      this.#dropBase();
+      if (error instanceof RequestError || isKeelsonError(error, "InvalidArtifact", "Unreadable")) return undefined;
+      throw error;
+    }
+  }
+
+  #dropBase(): void {
+    this.#base?.close();
+    this.#base = undefined;
   }
 
   async #pull(tip: Tip, check: Check): Promise<PulledCommit> {
     const rejection = this.#last?.id === tip.commit ? await rejectionOf(this.#last, check) : undefined;
     if (rejection !== undefined) throw rejection;
-    const pack = await this.#connected(check.workspace, (connection) => this.#fetch(tip, connection));
-    const file = new ScratchFile(pack, "r");
-    try {
-      const pulled = await this.#read(tip, check);
-      this.#cache.save({ manifest: Buffer.from(JSON.stringify(tip)), signature: undefined, file, offset: 0 });
-      return pulled;
-    } finally {
-      file.close();
-    }
+    const packs = await this.#connected(check.workspace, (connection) => this.#fetch(tip, connection));
+    const pulled = await this.#read(tip, check);
+    // A command has no cache, and fetches no second commit.
+    if (this.#options.caches.length > 0)
+      await this.#keep(tip, packs, check.workspace).catch((error: unknown) => {
+        if (!isAborted(error)) this.#warn(`the source is not cached: ${messageOf(error)}`);
+      });
+    return pulled;
+  }
+
+  /** Caches an accepted commit. It becomes the base, unless it differs little from that. */
+  async #keep(tip: Tip, fetched: readonly string[], workspace: Workspace): Promise<void> {
+    const keepsBase = this.#base?.isMostOf(fetched) === true;
+    if (!keepsBase) this.#dropBase();
+    const packs = keepsBase || fetched.length === 1 ? fetched : [await workspace.packOf(tip.commit)];
+    const manifest = Buffer.from(JSON.stringify({ ...tip, packs: packs.map((path) => statSync(path).size) }));
+    const writeTo = (cache: ScratchFile): void => {
+      for (const path of packs) cache.appendFile(path);
+    };
+    this.#cache.save({ manifest, signature: undefined, writeTo }, workspace.path);
+    if (!isCommitId(this.#options.reference.ref))
+      this.#base ??= new BaseCommit(tip.commit, packs[0] ?? "", this.#cache.folders);
   }
 
   /** `index-pack` computes every object's ID from its content, so a changed cache cannot pass for the commit. */
@@ -143,7 +183,11 @@ export class GitRemote implements Remote<PulledCommit> {
     const [{ ref }, tip] = [this.#options.reference, v.parse(CACHED_TIP, manifest.toString())];
     if (isCommitId(ref) && ref !== tip.commit) return undefined;
     check.workspace.reset(tip.commit);
-    await check.workspace.git(["index-pack", "--stdin"], { input: file.chunks(offset, file.length - offset) });
+    let start = offset;
+    for (const size of tip.packs ?? [file.length - offset]) {
+      await check.workspace.git(["index-pack", "--stdin"], { input: file.chunks(start, Math.min(size, file.length)) });
+      start += size;
+    }
     return this.#read(tip, check);
   }
 

@@ -267,6 +267,62 @@ describe.skipIf(LACKS_GIT)("a Git source", () => {
     expect((await repository.source().load(signal)).state.kind).toBe("missing");
   });
 
+  it.each(["sha1", "sha256"])("downloads only the changes, and restarts from the cache (%s)", async (format) => {
+    const repository = await new TestRepository({ format }).serveHttp();
+    const first = repository.commit({ ...release("first"), noise: randomBytes(200_000) });
+    const source = repository.source();
+    const expectDownload = async (name: string, most: number): Promise<void> => {
+      repository.sentBytes = 0;
+      expect(await source.load(signal)).toMatchObject({ objects: [{ name }], problems: [] });
+      expect(repository.sentBytes).toBeLessThan(most);
+    };
+    await source.load(signal);
+
+    repository.commit(release("skipped"));
+    repository.commit(release("second"));
+    await expectDownload("second", 5000);
+    repository.git("push", "--force", repository.bare, `${first}:main`);
+    await expectDownload("first", 5000);
+    repository.commit({ ...release("grown"), more: randomBytes(100_000) });
+    await expectDownload("grown", 105_000);
+    repository.commit(release("last"));
+    await expectDownload("last", 5000);
+
+    renameSync(repository.bare, `${repository.bare}-away`);
+    expect(names(await repository.source().load(signal))).toEqual(["last"]);
+  });
+
+  it("follows a repository that has lost the earlier commit, or that has another hash function", async () => {
+    const repository = new TestRepository();
+    repository.commit(release("old"));
+    const source = repository.source();
+    await source.load(signal);
+
+    for (const format of ["sha1", "sha256"]) {
+      const other = new TestRepository({ format });
+      other.commit(release(format));
+      renameSync(repository.bare, `${repository.bare}-before-${format}`);
+      renameSync(other.bare, repository.bare);
+
+      expect(await source.load(signal)).toMatchObject({ objects: [{ name: format }], problems: [] });
+    }
+  });
+
+  it("reads the cache of an earlier release, which has no list of packs", async () => {
+    const repository = new TestRepository();
+    const commit = repository.commit(release("old"));
+    const options = { cwd: repository.work, env: repository.environment, input: `${commit}\n` };
+    const pack = execFileSync("git", ["pack-objects", "--quiet", "--revs", "--stdout"], options);
+    const manifest = Buffer.from(JSON.stringify({ name: "main", commit, object: commit })).toString("base64");
+    const header = Buffer.from(JSON.stringify({ reference: `git+${repository.url}//addons?ref=main`, manifest }));
+    const length = Buffer.alloc(4);
+    length.writeUInt32BE(header.length);
+    repository.put("state/artifact", Buffer.concat([length, header, pack]));
+    renameSync(repository.bare, `${repository.bare}-away`);
+
+    expectKept(await repository.source().load(signal), "git ls-remote failed");
+  });
+
   it.each(["1.8.3.1", "2.30.9", "2.9.5"])("names git %s as too old", async (version) => {
     const repository = new TestRepository();
     repository.put("git", `#!/bin/sh\necho git version ${version}\n`, 0o755);

@@ -1,10 +1,8 @@
 // Fetches a commit from a server that speaks protocol version 0, as it does behind an sshd without `AcceptEnv GIT_PROTOCOL`.
 
-import { join } from "node:path";
 import { isKeelsonError, type KeelsonError } from "../../errors/index.ts";
 import { unavailable } from "./run.ts";
 import { type Connection, fetchRefs, listRefs } from "./server.ts";
-import type { Workspace } from "./workspace.ts";
 
 const BRANCHES = "+refs/heads/*:refs/heads/*";
 const TAGS = "+refs/tags/*:refs/tags/*";
@@ -30,7 +28,7 @@ export class HistorySearch {
     const error = await download(commit, connection);
     this.#failed = error && { key, error };
     if (error !== undefined) throw error;
-    return packOf(commit, connection.workspace);
+    return connection.workspace.packOf(commit);
   }
 }
 
@@ -46,11 +44,4 @@ async function download(commit: string, connection: Connection): Promise<Keelson
     return unavailable(`the server sends the commit ${commit} only with its history, which is too large: ${ADVICE}`);
   }
   return unavailable(`no branch or tag of the repository has the commit ${commit}: push it, or correct ?ref=`);
-}
-
-async function packOf(commit: string, workspace: Workspace): Promise<string> {
-  const base = join(workspace.path, "commit");
-  const input = [`--shallow ${commit}\n${commit}\n`];
-  const hash = await workspace.git(["pack-objects", "--quiet", "--revs", base], { input });
-  return `${base}-${hash.toString().trim()}.pack`;
 }

@@ -37,6 +37,8 @@ export class TestRepository {
   url: string = `file://${this.bare}`;
   /** The HTTP requests, by the command of Git's protocol: `ls-refs` or `fetch`. */
   readonly requests: string[] = [];
+  /** The size of all HTTP responses. */
+  sentBytes = 0;
   intercept: Interceptor | undefined;
   readonly #onEnd: (end: () => void) => void;
 
@@ -170,6 +172,7 @@ export class TestRepository {
     request.pipe(backend.stdin).on("error", () => {});
     void backend.stdout.toArray().then((chunks) => {
       const output = Buffer.concat(chunks);
+      this.sentBytes += output.length;
       const end = output.indexOf("\r\n\r\n");
       const lines = output.subarray(0, end).toString().split("\r\n");
       const { Status = "200", ...headers } = Object.fromEntries(lines.map((line) => line.split(": ")));

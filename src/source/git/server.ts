@@ -23,7 +23,7 @@ export interface Connection {
   readonly clock: Clock;
 }
 
-/** The maximum size of the download, which has all files of one commit, compressed. */
+/** The maximum size of the workspace's packs, which have all files of one commit, compressed. */
 const MAX_DOWNLOAD_MIB = 256;
 /** How long the download may not grow. A server packs the commit before it sends the first byte. */
 const SILENCE_MS = { "ls-remote": 30_000, fetch: 90_000 } as const;
@@ -85,10 +85,10 @@ function missingRef(ref: string): KeelsonError {
   return unavailable(`the repository has no branch or tag ${ref}: ${advice}`);
 }
 
-/** Downloads one commit, without its history, into the emptied workspace. */
-export async function fetchCommit({ object }: Tip, connection: Connection): Promise<void> {
-  connection.workspace.reset(object);
+/** Downloads what the workspace lacks of one commit, without its history. Returns the paths of the workspace's packs. */
+export async function fetchCommit({ object }: Tip, connection: Connection): Promise<readonly string[]> {
   await fetchRefs([object], 1, connection);
+  return connection.workspace.packs();
 }
 
 /** Adds the last `depth` commits of each refspec to the workspace. */

@@ -71,9 +71,21 @@ export class Workspace {
     return join(this.path, name);
   }
 
+  get packFolder(): string {
+    return join(this.#repository, "objects/pack");
+  }
+
+  /** Writes a pack that has one commit of the repository without its history, and returns its path. */
+  async packOf(commit: string): Promise<string> {
+    const base = join(this.path, "commit");
+    const input = [`--shallow ${commit}\n${commit}\n`];
+    const hash = await this.git(["pack-objects", "--quiet", "--revs", base], { input });
+    return `${base}-${hash.toString().trim()}.pack`;
+  }
+
   /** The paths of the packs, including one that is being downloaded. */
   packs(): readonly string[] {
-    const folder = join(this.#repository, "objects/pack");
+    const folder = this.packFolder;
     return readdirSync(folder).flatMap((name) => (/^tmp_pack_|\.pack$/.test(name) ? join(folder, name) : []));
   }
 
