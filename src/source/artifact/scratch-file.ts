@@ -5,6 +5,7 @@ import { messageOf } from "../../errors/index.ts";
 import { FileError } from "../directory/file-system.ts";
 
 const CHUNK = 64 * 1024;
+const COPY_CHUNK = 512 * 1024;
 
 /** Calls `create` with each folder until it succeeds. Creates a missing folder first. @throws FileError */
 export function inWritableFolder<T>(folders: readonly string[], create: (folder: string) => T): T {
@@ -57,7 +58,10 @@ export class ScratchFile {
 
   /** Appends a byte range of another file; by default, all of it. */
   appendPart(other: ScratchFile, offset: number = 0, length: number = other.length - offset): void {
-    for (const chunk of other.chunks(offset, length)) this.append(chunk);
+    // One buffer for all chunks: the daemon's allocator maps each new one, which costs more than the copy.
+    const buffer = Buffer.allocUnsafe(Math.min(length, COPY_CHUNK));
+    for (let at = 0; at < length; at += COPY_CHUNK)
+      this.append(other.#readInto(buffer.subarray(0, length - at), offset + at));
   }
 
   /** Appends the content of the file at `path`. */
@@ -72,8 +76,11 @@ export class ScratchFile {
 
   /** Reads `length` bytes at `offset`. Returns fewer bytes if the file ends first. */
   read(offset: number, length: number): Buffer {
-    const buffer = Buffer.allocUnsafe(length);
-    const count = this.#attempt(() => readSync(this.#open, buffer, 0, length, offset));
+    return this.#readInto(Buffer.allocUnsafe(length), offset);
+  }
+
+  #readInto(buffer: Buffer, offset: number): Buffer {
+    const count = this.#attempt(() => readSync(this.#open, buffer, 0, buffer.length, offset));
     return buffer.subarray(0, count);
   }
 
