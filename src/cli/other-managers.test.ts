@@ -59,6 +59,16 @@ describe.skipIf(LACKS_PROGRAMS)("an object that has another manager", () => {
     },
   );
 
+  it.each([0, 120])("is found among new objects, in a namespace with %i others", async (count) => {
+    const { tool, write, apply } = await beside("Kustomization");
+    await tool.put();
+    for (let at = 0; at < count; at++) await tool.apply(`a${at}`, { v: "x" });
+    await tool.apply("z", { v: "x" });
+    write(map("new") + map("z"));
+
+    expect((await apply()).text).toContain("Kustomization default/site manages ConfigMap z,");
+  });
+
   it("needs --ignore-manager for the wait, and adopt for a difference; neither stands for the other", async () => {
     const { tool, said, write, apply } = await beside("Kustomization");
     await tool.put();

@@ -56,6 +56,20 @@ describeWithControlPlane(
       (await plane().requests({ user: "keelson" })).filter((each) => each.verb === "patch" && each.name === name)
         .length;
 
+    it("are checked for other managers with a few lists if they are new, not one by one", async () => {
+      const names = Array.from({ length: 20 }, (_, at) => `many-${at}`);
+      const files = Object.assign({}, ...names.map((name) => packaged(name, configMap(name))));
+      const daemon = await startDaemon(plane(), { set: "many", files });
+      await daemon.converged();
+      await daemon.stop();
+
+      const reads = (await plane().requests({ user: "keelson" })).filter(
+        ({ verb, resource, namespace }) =>
+          ["get", "list"].includes(verb) && resource === "configmaps" && namespace === "default",
+      );
+      expect(reads.length).toBeLessThan(5);
+    });
+
     it("keep a failurePolicy that another manager set to Fail, through repairs and a restart, until an upgrade", async () => {
       const gate = webhook("gate", 5);
       const path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/gate";

@@ -74,10 +74,19 @@ export function asFormer(live: KubeObject, entries: readonly ManagedFieldsEntry[
   return { ...live, metadata: { ...live.metadata, managedFields } };
 }
 
+/** Where the API server has an object. */
+export async function addressOf(
+  object: ManifestObject,
+  { client, signal }: Term,
+): Promise<Pick<Located, "resource" | "target">> {
+  const resource = await client.discovery.find(groupVersionKindOf(object), signal);
+  const namespace = resource?.namespaced === false ? "" : (namespaceOf(object) ?? "");
+  return { resource, target: { namespace, name: object.name } };
+}
+
 /** Reads the live object. */
 export async function locate(object: ManifestObject, { client, signal }: Term): Promise<Located> {
-  const resource = await client.discovery.find(groupVersionKindOf(object), signal);
-  const target = { namespace: resource?.namespaced === false ? "" : (namespaceOf(object) ?? ""), name: object.name };
+  const { resource, target } = await addressOf(object, { client, signal });
   try {
     return { object, resource, target, live: resource && (await client.get(resource, target, { signal })) };
   } catch (error) {

@@ -11,6 +11,7 @@ import { hooksOf } from "../hooks/hooks.ts";
 import type { Candidate, Installation, TakeOverContext } from "./candidate.ts";
 import { dryRun, withSucceededJobs } from "./dry-run.ts";
 import { withLiveGenerated } from "./live-values.ts";
+import { locateNew } from "./locate-new.ts";
 import { helmControllerOf, keelsonEntries, type Located, locate, mapInParallel } from "./managers.ts";
 
 /** The objects of two renders of the same input. */
@@ -95,7 +96,7 @@ async function existingObjects(
   context: TakeOverContext,
 ): Promise<readonly Located[]> {
   const ordinary = objects.filter((object) => !holdsData(groupVersionKindOf(object)));
-  const all = (await mapInParallel(ordinary, (object) => locate(object, context))).filter(
+  const all = (await locateNew(ordinary, context)).filter(
     ({ live }) => !isPruneDisabled(live?.metadata.annotations ?? {}),
   );
   const isOwn = ({ live }: Located): boolean => live?.metadata.labels?.[PACKAGE_LABEL] === name;

@@ -13,7 +13,8 @@ import {
 } from "../../object/index.ts";
 import type { TakeOverContext } from "./candidate.ts";
 import { dryRun, listed } from "./dry-run.ts";
-import { type Located, locate, mapInParallel } from "./managers.ts";
+import { locateNew } from "./locate-new.ts";
+import type { Located } from "./managers.ts";
 import { describeManager, type Marked, otherManagersOf, stepsToStop } from "./other-managers.ts";
 
 type Context = Omit<TakeOverContext, "renders">;
@@ -59,7 +60,7 @@ export async function checkNewObjects(
   context: Context,
 ): Promise<void> {
   if (objects.length === 0) return;
-  const located = await mapInParallel(context.overridden(objects), (object) => locate(object, context));
+  const located = await locateNew(context.overridden(objects), context);
   await requireNoOtherManager(name, located, context);
   if (context.accepted !== undefined || markedAmong(located).length === 0) return;
   const compared = located.flatMap(({ object, live }) => (live !== undefined && isKeelsons(live) ? [] : object));
