@@ -3,6 +3,7 @@ import type { ApiResource } from "../../kube/index.ts";
 import {
   APPLIED_ANNOTATION,
   entryOf,
+  equalJson,
   jsonPointer,
   type KubeObject,
   type ManagersMigration,
@@ -86,10 +87,11 @@ export async function previewWrite(
 
   // A real write has two requests. First, a patch of managedFields takes over fields from other managers. Then the apply
   // drops the taken fields that the manifest lacks. A dry run stores no such patch, so `applied` still has those fields.
-  // Remove them here. Then send a second dry run, so that the server fills in their defaults.
+  // Remove them here. If there are any, send a second dry run, so that the server fills in their defaults.
   const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
   const unmarked = handOver === undefined ? applied : withoutManagerMarks(applied, declared);
   const rest = withoutTakenFields(unmarked, { prepared, kept, manager });
+  if (equalJson(migrated(rest, { managedFields: [] }), migrated(applied, { managedFields: [] }))) return rest;
   const patch = { type: "json", body: replacement(live, rest) } as const;
   try {
     return (await client.patch(resource, target, patch, options)).object;
