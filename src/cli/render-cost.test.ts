@@ -1,7 +1,10 @@
 // Which renders a command or the daemon makes, and which it waits for.
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
+import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_MAPS } from "../addons/index.ts";
 import { fieldOf } from "../object/index.ts";
@@ -46,12 +49,14 @@ async function site(seconds = 0) {
   return {
     root,
     client,
+    url: server.url,
     async run(...args: string[]) {
       writeFileSync(join(home, "helm.log"), "");
       const running = runCli(args, { operations, environment, signal: end.signal });
       runs.push(running);
       const ran = await running;
-      return { ...ran, rendered: [...new Set(readFileSync(join(home, "helm.log"), "utf8").match(/\S+/g))].sort() };
+      const renders = readFileSync(join(home, "helm.log"), "utf8").match(/\S+/g) ?? [];
+      return { ...ran, renders, rendered: [...new Set(renders)].sort() };
     },
   };
 }
@@ -98,6 +103,31 @@ describe.skipIf(LACKS_PROGRAMS)("a command for one chart", () => {
 
     expect(await run("plan", root, "a")).toMatchObject({ code: 1, rendered: ["a", "b"] });
   });
+});
+
+it.skipIf(LACKS_PROGRAMS)("imports a release with one render, and one read and dry run of each object", async () => {
+  const { run, url } = await site();
+  const folder = folderOf(chartOf(configMap("only")));
+  const path = join(folder, "chart");
+  const install = ["install", "web", path, `--kube-apiserver=${url}`, "--disable-openapi-validation"];
+  await promisify(execFile)(PROGRAMS.helm, install, { env: { HOME: folder } });
+  const requests: string[] = [];
+  const onRequest = (message: unknown): void => {
+    const { method, url: target = "" } = (message as { request: IncomingMessage }).request;
+    requests.push(`${method} ${target.replace(/.*\/|\?.*/g, "")}`);
+  };
+  subscribe("http.server.request.start", onRequest);
+  onTestFinished(() => void unsubscribe("http.server.request.start", onRequest));
+
+  const { out, renders } = await run("import", "web", "--chart", path);
+
+  expect(out).toContain("takes over without a restart");
+  expect(renders).toEqual(["web"]);
+  expect(requests.filter((each) => /only|sh\.helm/.test(each))).toEqual([
+    "GET sh.helm.release.v1.web.v1",
+    "GET only",
+    "PATCH only",
+  ]);
 });
 
 it.skipIf(LACKS_PROGRAMS)(

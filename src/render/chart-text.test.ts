@@ -17,3 +17,16 @@ it.each([
 
   expect(text.mayAskFor("own.test")).toBe(expected);
 });
+
+it.each([
+  [false, "{{ .Release.Name }} {{ $.Release.Namespace }} kind: HelmRelease", {}],
+  [true, "{{ if .Release.IsUpgrade }}{{ end }}", {}],
+  [true, "{{ with .Release }}{{ .IsInstall }}{{ end }}", {}],
+  [true, "{{ toJson .Release | sha256sum }}", {}],
+  [true, '{{ index . "Release" | toYaml }}', {}],
+  [true, "{{ tpl .Values.text . }}", { text: "{{ .Release.IsInstall }}" }],
+])("is %s that an upgrade affects %j", (expected, template, values) => {
+  const text = new ChartText(new Map([["templates/a.yaml", Buffer.from(template)]]), values);
+
+  expect(text.mayAskForUpgrade).toBe(expected);
+});

@@ -11,6 +11,8 @@ const API_USE = /\bAPIVersions(\.Has\b(?:\s+"([^"]*)")?)?/g;
 const API_LOOKUP = /\{\{[^}]*\blookup\s+(?:"api(?:extensions|registration)\.|[$.(])/;
 /** Matches a group and version, with or without a kind. Group 1 captures the group. */
 const API_NAME = /(?<![\w./-])([a-z0-9-]+(?:\.[a-z0-9-]+)+)\/v\d\w*(?:\/[A-Z]\w*)?/g;
+/** Matches a use of `.Release` as a whole. */
+const RELEASE = /\.Release\b(?!\.\w)|"Release"/;
 /** The template functions whose result is random, by the start of their names. */
 export const GENERATORS: readonly string[] = [
   ...["randAlpha", "randAscii", "randBytes", "randInt", "randNumeric", "shuffle", "uuidv4"],
@@ -43,6 +45,11 @@ export class ChartText {
 
   get usesRevision(): boolean {
     return this.#has("Release.Revision");
+  }
+
+  /** Whether an upgrade may render differently from an installation. */
+  get mayAskForUpgrade(): boolean {
+    return this.#has("IsUpgrade") || this.#has("IsInstall") || this.#with("Release").some((text) => RELEASE.test(text));
   }
 
   /** Whether the chart may render differently after a new resource kind is added to this API group. */

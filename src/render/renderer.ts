@@ -182,9 +182,14 @@ export class Renderer {
 
   /** Whether a chart may render differently after new resource kinds are added to these API groups. Executes no templates. */
   async mayAskFor(found: ValidPackage, groups: readonly string[], signal: AbortSignal): Promise<boolean> {
-    const { files } = await this.load(found, signal);
-    const text = new ChartText(withSubcharts(files), chartValues({ tree: new Map(), ...found }));
+    const text = await this.textOf(found, signal);
     return groups.some((group) => text.mayAskFor(group));
+  }
+
+  /** The text that Helm may execute for a package. */
+  async textOf(found: ValidPackage, signal: AbortSignal): Promise<ChartText> {
+    const { files } = await this.load(found, signal);
+    return new ChartText(withSubcharts(files), chartValues({ tree: new Map(), ...found }));
   }
 
   #unmasked(

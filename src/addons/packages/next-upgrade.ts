@@ -36,10 +36,12 @@ export async function nextUpgrade(
   found: ValidPackage,
   context: TakeOverContext,
 ): Promise<NextUpgrade> {
-  const { renders } = context;
+  const { renders, signal } = context;
   try {
-    const next = await renders.first(true);
-    const rendered = await renders.first(revision.version > 1);
+    const wasUpgraded = revision.version > 1;
+    const { mayAskForUpgrade } = await renders.renderer.textOf(found, signal);
+    const next = await renders.first(wasUpgraded || mayAskForUpgrade);
+    const rendered = await renders.first(wasUpgraded);
     const released = await patchedOnce(revision, { found, rendered, isUpgrade: false }, context);
     const all = changesBetween(released, next);
     const generated = all.length === 0 ? [] : changesBetween(next, await renders.again(true));

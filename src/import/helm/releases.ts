@@ -91,12 +91,14 @@ async function storedIn(
 async function read(stored: ReleaseName, wanted: string | undefined, term: Term): Promise<ListedRelease | undefined> {
   const { name } = stored;
   try {
+    const own = await readRelease(stored, term);
+    if (own?.storage === stored.namespace) return { ...stored, release: own };
+    // Flux has installed it into another namespace.
     const found = (await findReleases({ name, namespace: wanted }, term)).find(
       ({ storage }) => storage === stored.namespace,
     );
-    // `findReleases` skips an unreadable release, unless it is asked for that namespace.
     const namespace = found?.newest.namespace ?? stored.namespace;
-    const release = await readRelease({ name, namespace }, term);
+    const release = found === undefined ? own : await readRelease({ name, namespace }, term);
     return release && { name, namespace, release };
   } catch (error) {
     if (!isKeelsonError(error, "Unreadable", "Forbidden")) throw error;
