@@ -225,12 +225,15 @@ export class AddonLoop {
     if (this.#options.prune.isPartial !== true) applySet?.follow(term);
     this.#isRunning = true;
     try {
-      for (let isFirst = true; ; isFirst = false) {
+      for (let isNew = isDone === undefined; ; ) {
         this.#isUrgent = false;
         const againMs = await this.#step(term).catch((error: unknown) => this.#reports.onFailure(error));
         if (await isDone?.()) return;
-        // A new leader that finds nothing to do has no burst of changes to wait for.
-        if (isFirst && isDone === undefined && this.#steps.isAtRest) this.#reports.writer?.writeSoon();
+        // Once a new leader has nothing left to do, it has no burst of changes to wait for.
+        if (isNew && this.#steps.isAtRest) {
+          isNew = false;
+          this.#reports.writer?.writeSoon();
+        }
         const waitMs = isDone === undefined ? againMs : Math.min(againMs, AGAIN_MS);
         const cancel = waitMs === Infinity ? undefined : clock.after(waitMs, () => this.#changed.notify());
         await this.#changed.wait(stopping).finally(cancel);
