@@ -7,12 +7,15 @@ import { equalJson, haveSameItems } from "../../object/index.ts";
 import type { Checks } from "../check/index.ts";
 import {
   choose,
+  Draft,
   type Named,
   named,
   type Rendered,
   type RenderRequest,
   renderOf,
+  type Situation,
   type Render as Stored,
+  skipHooks,
   withRenders,
 } from "../decide/index.ts";
 import { rejectArgoHooks } from "../hooks/argo-hooks.ts";
@@ -202,16 +205,23 @@ async function prepared(
 async function store(change: Change, outcomes: readonly Outcome[], checks?: Checks): Promise<void> {
   const { name, request, ports } = change;
   const results = await Promise.all(outcomes.map(async (each) => [request, await prepared(change, each)] as const));
-  if (checks !== undefined && ports.view.choiceOf(name) !== undefined) {
-    const situation = { ...ports.view.situation, state: withRenders(ports.view.situation, results) };
-    const subject = named(situation.state, name);
-    const check = subject && choose(situation, subject).check;
-    if (check !== undefined) await checks.run(check, change, situation);
-  }
+  if (checks !== undefined && ports.view.choiceOf(name) !== undefined)
+    await checkAhead({ ...ports.view.situation, state: withRenders(ports.view.situation, results) }, change, checks);
   try {
     await ports.view.update((situation) => withRenders(situation, results));
   } catch (cause) {
     if (isAborted(cause)) throw cause;
     throw new KeelsonError("Refused", `the render of package ${name} cannot be stored: ${messageOf(cause)}`, { cause });
   }
+}
+
+/** Runs the check that the life cycle will ask for in this situation. It skips hooks in the same update. */
+async function checkAhead(situation: Situation, change: Change, checks: Checks): Promise<void> {
+  const subject = named(situation.state, change.name);
+  const { check, skipsHooksOf } = subject === undefined ? {} : choose(situation, subject);
+  if (check !== undefined) return checks.run(check, change, situation);
+  if (skipsHooksOf === undefined) return;
+  const draft = new Draft(situation);
+  skipHooks(draft, [change.name, skipsHooksOf], ["pre", "post"]);
+  return checkAhead({ ...situation, state: draft.state }, change, checks);
 }
