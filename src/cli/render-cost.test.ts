@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_MAPS } from "../addons/index.ts";
-import { fieldOf } from "../object/index.ts";
+import { fieldOf, MASKED_ANNOTATION } from "../object/index.ts";
 import {
   chartOf,
   configMap,
@@ -128,6 +128,32 @@ it.skipIf(LACKS_PROGRAMS)("imports a release with one render, and one read and d
     "GET only",
     "PATCH only",
   ]);
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a chart that generates a password", () => {
+  const secret = (value: string) =>
+    `---\napiVersion: v1\nkind: Secret\nmetadata: {name: a}\ndata:\n  v: {{ ${value} }}\n`;
+  const random = "randAlpha 20 | b64enc";
+
+  it("is installed with two renders if lookup finds nothing", async () => {
+    const { root, run } = await site();
+    writeFiles(root, chart("a", secret(`dig "data" "v" (${random}) (lookup "v1" "Secret" "default" "a")`)));
+
+    expect(await run("apply", "--yes")).toMatchObject({ code: 0, renders: ["a", "a"] });
+  });
+
+  it("is upgraded with two renders, which mask the password", async () => {
+    const { root, run, client } = await site();
+    const version = (edit: string) => chart("a", configMap("a", `{{ ${random} }}`) + configMap("b", edit));
+    writeFiles(root, version("1"));
+    await run("apply", "--yes");
+    writeFiles(root, version("2"));
+
+    expect(await run("apply", "--yes")).toMatchObject({ code: 0, renders: ["a", "a"] });
+    const masks = async (name: string) =>
+      (await client.get(CONFIG_MAPS, { namespace: "default", name })).metadata.annotations?.[MASKED_ANNOTATION];
+    expect([await masks("a"), await masks("b")]).toEqual([expect.stringContaining("data.v"), undefined]);
+  });
 });
 
 it.skipIf(LACKS_PROGRAMS)(

@@ -1,5 +1,11 @@
+import { availableParallelism } from "node:os";
 import { type Clock, Limiter } from "../async/index.ts";
 
+/**
+ * How many programs run at once. Two stay within `Limits.totalBytes` whatever they render. More would not be faster, because
+ * one thread parses all their output.
+ */
+export const PROGRAMS_AT_ONCE: number = Math.min(availableParallelism(), 2);
 /** A normal render takes up to two seconds of CPU time. A render that runs longer than this may be hanging. */
 const SLOW_MS = 3_000;
 /** How many slow renders may run beside the others. `Limits.totalBytes` bounds their memory. */
@@ -17,6 +23,10 @@ export class ChildSlots {
     this.#clock = clock;
     this.#all = new Limiter(count + MAX_SLOW);
     this.#justStarted = new Limiter(count);
+  }
+
+  get isIdle(): boolean {
+    return this.#all.running === 0;
   }
 
   /** Runs `task` when a slot is free. If `signal` fires during the wait, rejects with `Aborted` and never starts the task. */

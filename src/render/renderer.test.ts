@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import { KeelsonError, messageOf } from "../errors/index.ts";
 import { clientOfServer, startServer } from "../setup/index.ts";
 import { chartFolder } from "../source/index.ts";
-import { differences, firstExpiry, type Rendered } from "./index.ts";
+import { differences, firstExpiry, type Rendered, Renderer } from "./index.ts";
 import { archiveOf, chartOf, configMap, folderOf, LACKS_PROGRAMS, PROGRAMS, packageOf } from "./packages.case.ts";
 import { render } from "./renderer.case.ts";
 
@@ -102,6 +102,24 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect([...chartFolder((await packageOf(CHART, files)).tree ?? new Map(), "chart").keys()].sort()).toEqual(
       ["Chart.yaml", "templates/all.yaml", ...(/v: '(.*) '/.exec(direct)?.[1]?.split(" ") ?? [])].sort(),
     );
+  });
+
+  it("is rendered a second time for a caller that discards the same objects only if they differ", async () => {
+    const server = await startServer({ controllers: false });
+    const client = clientOfServer(server);
+    onTestFinished(() => {
+      client.close();
+      return server.close();
+    });
+    const [renderer, { signal }] = [new Renderer(PROGRAMS), new AbortController()];
+    const secondOf = async (value: string) => {
+      const found = await packageOf(CHART, chartOf(configMap("a", value)));
+      const { objects: previous } = await renderer.render(found, {}, signal);
+      return (await renderer.render(found, { client, previous, discardsSame: true }, signal)).second;
+    };
+
+    expect(await secondOf("{{ len (randAlpha 9) }}")).toBeUndefined();
+    expect(await secondOf("{{ randAlpha 9 }}")).toBeDefined();
   });
 
   it("sees the kinds of its crds/ before they exist, but not those of a disabled subchart", async () => {

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { systemClock } from "../async/index.ts";
+import { linkedController, systemClock } from "../async/index.ts";
 import { isAborted, isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
 import {
   describeArgoHook,
@@ -18,7 +18,6 @@ import {
   confidentialValues,
   DESCRIPTOR_FILE,
   describeCiphertext,
-  describeValueSources,
   isFromCrds,
   manifestPaths,
   mayHaveEncodedCiphertext,
@@ -29,8 +28,8 @@ import {
 } from "../source/index.ts";
 import { parseHelmOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
-import { ChildSlots } from "./child-slots.ts";
-import { describeShadowed, lastOfEach } from "./compare.ts";
+import { ChildSlots, PROGRAMS_AT_ONCE } from "./child-slots.ts";
+import { describeShadowed, differences, lastOfEach } from "./compare.ts";
 import { inMemory } from "./decrypted.ts";
 import {
   type ChartContext,
@@ -48,10 +47,9 @@ import { allMaskedWarning, isAllMaskedWarning } from "./masking-failure.ts";
 import { findNothing, hasLookupSecrets, withLookupStandIns, withoutLookupSecrets } from "./masking-lookups.ts";
 import { asWritten, contentOf, isRunEvent } from "./output.ts";
 import { applyPatches } from "./patches.ts";
+import { maskedError, withSources } from "./render-error.ts";
 import { type VariablesContext, withVariables } from "./variables.ts";
 import { type RenderSettings, type Workspace, withWorkspace } from "./workspace.ts";
-
-const MAX_MESSAGE = 1500;
 
 /** The output of rendering a package. */
 export interface Rendered extends Partial<RenderedChart> {
@@ -69,6 +67,14 @@ export interface Rendered extends Partial<RenderedChart> {
   readonly unresolved?: readonly string[];
   /** Another render of the same input, without masks, if one was needed to find the generated values. */
   readonly second?: Pick<Rendered, "objects" | "hooks">;
+  /** Whether a `lookup` has found something. */
+  readonly hasFound?: boolean;
+}
+
+/** The context of {@link Renderer.render}. */
+interface RenderContext extends ChartContext, Pick<MaskingContext, "isSearchOnly"> {
+  /** The caller discards a render that has the same objects as `previous`, so that one needs no masks. */
+  readonly discardsSame?: boolean | undefined;
 }
 
 /** How the life cycle renders packages. */
@@ -86,19 +92,22 @@ interface MaskingContext extends ChartContext {
   readonly isSearchOnly?: boolean;
   /** The chart has read secret values with `lookup`. */
   readonly hasLookedUp?: boolean;
+  /** The second render, if it was started beside the first. */
+  readonly early?: Promise<Twin>;
   readonly signal: AbortSignal;
 }
 
+type Twin = Rendered | string | undefined;
 type Built = Pick<Rendered, "objects"> & Partial<RenderedChart>;
 type TreePackage = ValidPackage & { readonly tree: PackageFiles };
 
 /** Renders the packages that need Helm or kustomize. */
 export class Renderer {
   readonly #settings: RenderSettings;
-  /** Allows two renders at once, so that one package's output is parsed while Helm or kustomize runs for the next. */
-  readonly #turns: ChildSlots = new ChildSlots(systemClock, 2);
-  readonly #children: ChildSlots = new ChildSlots(systemClock);
-  #hasHelm4 = false;
+  /** Allows one more render than programs, so that one package's output is parsed while they run for the next. */
+  readonly #turns: ChildSlots = new ChildSlots(systemClock, PROGRAMS_AT_ONCE + 1);
+  readonly #children: ChildSlots = new ChildSlots(systemClock, PROGRAMS_AT_ONCE);
+  #helm4: Promise<void> | undefined;
 
   constructor(settings: RenderSettings) {
     this.#settings = settings;
@@ -110,24 +119,16 @@ export class Renderer {
    *
    * @throws KeelsonError with the program's message, on one line and without Secret values
    */
-  async render(found: ValidPackage, context: ChartContext, signal: AbortSignal): Promise<Rendered> {
-    let hasLookedUp = false;
-    const mapLookup = (body: string): string => {
-      hasLookedUp ||= hasLookupSecrets(body);
-      return body;
-    };
-    const rendered = await this.#unmasked(found, { ...context, mapLookup }, signal).catch(async (error: unknown) => {
-      if (!isKeelsonError(error, "InvalidTemplate", "InvalidManifest", "InvalidYaml")) throw error;
-      const twin = await this.#twin(found, { ...context, hasLookedUp, signal });
-      if (twin === undefined) throw error;
-      throw new KeelsonError(error.code, withoutDifferingWords(error.message, typeof twin === "string" ? twin : ""));
-    });
-    const again = { ...context, previous: rendered.objects };
-    if (hasLookedUp || confidentialValues(found).length > 0)
-      return this.masked(rendered, found, { ...again, hasLookedUp, signal });
-    if (context.client === undefined || rendered.traits?.mayGenerate !== true) return rendered;
-    const second = await this.#unmasked(found, again, signal);
-    return { ...withMaskedObjects(rendered, { values: [], twins: [...second.objects, ...second.hooks] }), second };
+  async render(found: ValidPackage, context: RenderContext, signal: AbortSignal): Promise<Rendered> {
+    const { controller, unlink } = linkedController(signal);
+    const early = this.#earlyTwin(found, context, controller.signal).catch(() => undefined);
+    try {
+      return await this.#render(found, { ...context, early, signal });
+    } finally {
+      unlink();
+      controller.abort();
+      await early;
+    }
   }
 
   /**
@@ -192,6 +193,45 @@ export class Renderer {
     return new ChartText(withSubcharts(files), chartValues({ tree: new Map(), ...found }));
   }
 
+  async #render(found: ValidPackage, context: RenderContext & MaskingContext): Promise<Rendered> {
+    const { client, previous = [], discardsSame, early, signal } = context;
+    let [hasLookedUp, hasFound] = [false, false];
+    const mapLookup = (body: string): string => {
+      hasFound = true;
+      hasLookedUp ||= hasLookupSecrets(body);
+      return body;
+    };
+    const first = await this.#unmasked(found, { ...context, mapLookup }, signal).catch(async (error: unknown) => {
+      if (!isKeelsonError(error, "InvalidTemplate", "InvalidManifest", "InvalidYaml")) throw error;
+      const twin = await this.#twin(found, { ...context, hasLookedUp });
+      if (twin === undefined) throw error;
+      throw new KeelsonError(error.code, withoutDifferingWords(error.message, typeof twin === "string" ? twin : ""));
+    });
+    const rendered = { ...first, hasFound };
+    if (discardsSame === true && differences(previous, rendered.objects).length === 0) return rendered;
+    const again = { ...context, previous: rendered.objects };
+    if (hasLookedUp || confidentialValues(found).length > 0)
+      return this.masked(rendered, found, { ...again, hasLookedUp });
+    if (client === undefined || rendered.traits?.mayGenerate !== true) return rendered;
+    const twin = await early;
+    const second = typeof twin === "object" ? twin : await this.#unmasked(found, again, signal);
+    return { ...withMaskedObjects(rendered, { values: [], twins: [...second.objects, ...second.hooks] }), second };
+  }
+
+  /**
+   * Starts the second render of an upgrade at once, if it is certain to be needed and a core is spare. Without `previous`,
+   * both renders would parse the CRDs.
+   */
+  async #earlyTwin(found: ValidPackage, context: RenderContext, signal: AbortSignal): Promise<Twin> {
+    const { client, previous, discardsSame, isSearchOnly } = context;
+    const isSpare = PROGRAMS_AT_ONCE > 1 && this.#turns.isIdle;
+    if (!isSpare || client === undefined || previous === undefined || discardsSame || isSearchOnly) return undefined;
+    const isNeeded =
+      confidentialValues(found).length > 0 ||
+      (found.descriptor.spec.chart !== undefined && (await this.textOf(found, signal)).mayGenerate);
+    return isNeeded ? this.#twin(found, { ...context, hasLookedUp: true, signal }) : undefined;
+  }
+
   #unmasked(
     found: ValidPackage,
     context: ChartContext & { readonly isTwin?: boolean },
@@ -222,11 +262,13 @@ export class Renderer {
     found: ValidPackage,
     context: MaskingContext,
     mapLookup: (body: string) => string = withLookupStandIns,
-  ): Promise<Rendered | string | undefined> {
+  ): Promise<Twin> {
     const { chart, kustomize } = found.descriptor.spec;
     const { hasLookedUp = false, signal } = context;
     const isVerbatim = (chart ?? kustomize) === undefined && !substitutes(found.descriptor);
     if (isVerbatim || (!hasLookedUp && confidentialValues(found).length === 0)) return undefined;
+    const early = mapLookup === withLookupStandIns ? await context.early : undefined;
+    if (early !== undefined) return early;
     const cluster = { ...context, mapLookup, isTwin: true };
     return this.#unmasked(withStandIns(found), cluster, signal).catch((error: unknown) => {
       if (isAborted(error)) throw error;
@@ -258,8 +300,8 @@ export class Renderer {
     const input = { ...found, isRaw: substitutes(found.descriptor) };
     if (kustomize !== undefined) return renderKustomization({ ...input, kustomize }, context, workspace);
     if (chart === undefined) return { objects: [...new Set(manifests)].flatMap((path) => loadManifests(input, path)) };
-    if (!this.#hasHelm4) await requireHelm4(workspace);
-    this.#hasHelm4 = true;
+    this.#helm4 = this.#helm4?.catch(() => requireHelm4(workspace)) ?? requireHelm4(workspace);
+    await this.#helm4;
     return renderChart({ ...found, chart }, context, workspace);
   }
 }
@@ -353,25 +395,4 @@ function loadManifests(
   return [...readDocuments(contentOf(tree, path))].flatMap((each) =>
     asWritten(loadDocument(each, file, interner).objects, each),
   );
-}
-
-/** Adds the source of each value to a template error. Helm sees only the merged values, so it cannot say which file to fix. */
-function withSources(error: KeelsonError, unmasked: string, found: ValidPackage): KeelsonError {
-  const sources = error.code === "InvalidTemplate" ? describeValueSources(found, unmasked) : "";
-  return sources === "" ? error : new KeelsonError(error.code, `${error.message} (${sources})`);
-}
-
-/**
- * Copies an error with the secret values masked. The copy omits `cause`, because that would contain the unmasked values.
- * The workspace's random folder name is removed from the message, so that retries give the same message.
- */
-function maskedError(error: unknown, { root, secrets }: Workspace, values: readonly string[]): KeelsonError {
-  const text = secrets
-    .mask(maskText(messageOf(error).replaceAll(`${root}/package/`, "").replaceAll(root, "."), values))
-    .replace(/\.\/values\/\d+\//g, "")
-    .replace(/\s+/g, " ");
-  // Shorten a long message in the middle, because the error's location is at the start and its cause is at the end.
-  const message =
-    text.length > MAX_MESSAGE ? `${text.slice(0, MAX_MESSAGE / 2)} ... ${text.slice(-MAX_MESSAGE / 2)}` : text;
-  return new KeelsonError(isKeelsonError(error) ? error.code : "Unreadable", message);
 }

@@ -27,7 +27,8 @@ import { usesHelm } from "./uses-helm.ts";
 const NO_SECRETS = digestOf([]);
 
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
-type RenderContext = Term & Pick<ChartContext, "previous" | "definitions" | "keepsLiveResults">;
+type RenderContext = Term &
+  Pick<ChartContext, "previous" | "definitions" | "keepsLiveResults"> & { readonly discardsSame?: boolean };
 
 /** A render, and whether the chart called `lookup` while rendering. */
 interface Attempt {
@@ -35,6 +36,7 @@ interface Attempt {
   readonly looksUp: boolean;
   readonly mayGenerate: boolean;
   readonly second: Rendered["second"];
+  readonly hasFound: Rendered["hasFound"];
 }
 
 type Output = Pick<Render, "objects" | "hooks">;
@@ -102,7 +104,7 @@ export class ProgramRenders {
     }
     const isUpgrade = active.isUpgrade === true;
     const context = { ...term, previous: active.objects, keepsLiveResults: true };
-    const { render, looksUp } = await this.#render(found, isUpgrade, context);
+    const { render, looksUp } = await this.#render(found, isUpgrade, { ...context, discardsSame: true });
     const changed = differences(active.objects, render.objects);
     const rendered = new Set(render.objects.map(identityOf));
     // Drop the objects whose API was removed: the API server has already deleted them.
@@ -149,7 +151,7 @@ export class ProgramRenders {
   rendersOf(found: IdentifiedPackage, options: RenderContext & { readonly isPlan: boolean }): Renders {
     const firsts = new Map<boolean, Promise<Render>>();
     const renderFirst = async (isUpgrade: boolean): Promise<Render> => {
-      const { render, looksUp, mayGenerate, second } = await this.#render(found, isUpgrade, options);
+      const { render, looksUp, mayGenerate, second, hasFound } = await this.#render(found, isUpgrade, options);
       const all = [...render.objects, ...render.hooks];
       const needsTwin = options.isPlan ? render.chart !== undefined : mayGenerate && (second !== undefined || !looksUp);
       const twin = needsTwin
@@ -157,8 +159,9 @@ export class ProgramRenders {
         : render;
       const secrets = all.filter(({ kind }) => kind === "Secret");
       // With `lookup`, the chart reuses the live values, so two renders differ only if one of them has no cluster.
+      const isSecondFresh = second !== undefined && hasFound === false && !isUpgrade;
       const fresh =
-        looksUp && secrets.length > 0
+        looksUp && secrets.length > 0 && !isSecondFresh
           ? ((await this.#withoutCluster(found, { ...options, previous: render.objects })) ?? {
               objects: [],
               hooks: [],
@@ -203,11 +206,11 @@ export class ProgramRenders {
   }
 
   async #render(found: IdentifiedPackage, isUpgrade: boolean, term: RenderContext): Promise<Attempt> {
-    const { client, signal, previous, definitions, keepsLiveResults } = term;
-    const context = { client, isUpgrade, previous, definitions, keepsLiveResults };
+    const { client, signal, previous, definitions, keepsLiveResults, discardsSame } = term;
+    const context = { client, isUpgrade, previous, definitions, keepsLiveResults, discardsSame };
     // Read the capabilities before rendering, so that an API that appears during the render later counts as new.
     const before = usesHelm(found) ? await this.#capabilities.read(term) : undefined;
-    const { traits, second, ...rendered } = await this.#inputs.render(found, context, signal);
+    const { traits, second, hasFound, ...rendered } = await this.#inputs.render(found, context, signal);
     const after = traits?.readsCluster === true ? await this.#capabilities.read(term) : undefined;
     const capabilities = before &&
       after && {
@@ -230,6 +233,7 @@ export class ProgramRenders {
       looksUp: traits?.looksUp === true,
       mayGenerate: traits?.mayGenerate === true,
       second,
+      hasFound,
     };
   }
 }

@@ -1,9 +1,14 @@
 import { gunzipSync } from "node:zlib";
 import { KeelsonError, messageOf } from "../../errors/index.ts";
-import { describeLfsPointer } from "../../manifest/index.ts";
+import { contentDigest, describeLfsPointer } from "../../manifest/index.ts";
 import { gunzipOptions } from "../../object/index.ts";
 import { MAX_PACKAGE_BYTES } from "../directory/package-tree.ts";
 import { type TarEntry, TarReader } from "../tar.ts";
+
+type Files = ReadonlyMap<string, Uint8Array>;
+
+/** By the archive's digest. One change reads an archive several times. The garbage collector frees the files afterwards. */
+const UNPACKED: Map<string, WeakRef<Files>> = new Map();
 
 /**
  * The files of a chart archive, keyed by their path in the chart. Nothing is unpacked to disk: Helm reads the archive
@@ -11,7 +16,17 @@ import { type TarEntry, TarReader } from "../tar.ts";
  *
  * @throws KeelsonError if the archive is damaged or too large, or has a link or a path that leaves the chart
  */
-export function readChartArchive(archive: Uint8Array, name: string): ReadonlyMap<string, Uint8Array> {
+export function readChartArchive(archive: Uint8Array, name: string): Files {
+  const digest = contentDigest(archive);
+  const known = UNPACKED.get(digest)?.deref();
+  if (known !== undefined) return known;
+  for (const [each, files] of UNPACKED) if (files.deref() === undefined) UNPACKED.delete(each);
+  const files = unpack(archive, name);
+  UNPACKED.set(digest, new WeakRef(files));
+  return files;
+}
+
+function unpack(archive: Uint8Array, name: string): Files {
   const invalid = (why: string): KeelsonError =>
     new KeelsonError("Unreadable", `${name} is not a usable chart archive (${why}): download or package it again`);
   const pointer = describeLfsPointer(archive);
@@ -39,7 +54,7 @@ export function readChartArchive(archive: Uint8Array, name: string): ReadonlyMap
 }
 
 /** A chart's files, with each subchart archive expanded into a folder of the same name: `charts/db.tgz/values.yaml`. */
-export function withSubcharts(files: ReadonlyMap<string, Uint8Array>): ReadonlyMap<string, Uint8Array> {
+export function withSubcharts(files: Files): Files {
   const pending = [...files];
   const all = new Map<string, Uint8Array>();
   let bytes = 0;

@@ -1,0 +1,27 @@
+import { isKeelsonError, KeelsonError, messageOf } from "../errors/index.ts";
+import { maskText } from "../object/index.ts";
+import { describeValueSources, type ValidPackage } from "../source/index.ts";
+import type { Workspace } from "./workspace.ts";
+
+const MAX_MESSAGE = 1500;
+
+/** Adds the source of each value to a template error. Helm sees only the merged values, so it cannot say which file to fix. */
+export function withSources(error: KeelsonError, unmasked: string, found: ValidPackage): KeelsonError {
+  const sources = error.code === "InvalidTemplate" ? describeValueSources(found, unmasked) : "";
+  return sources === "" ? error : new KeelsonError(error.code, `${error.message} (${sources})`);
+}
+
+/**
+ * Copies an error with the secret values masked. The copy omits `cause`, because that would contain the unmasked values.
+ * The workspace's random folder name is removed from the message, so that retries give the same message.
+ */
+export function maskedError(error: unknown, { root, secrets }: Workspace, values: readonly string[]): KeelsonError {
+  const text = secrets
+    .mask(maskText(messageOf(error).replaceAll(`${root}/package/`, "").replaceAll(root, "."), values))
+    .replace(/\.\/values\/\d+\//g, "")
+    .replace(/\s+/g, " ");
+  // Shorten a long message in the middle, because the error's location is at the start and its cause is at the end.
+  const message =
+    text.length > MAX_MESSAGE ? `${text.slice(0, MAX_MESSAGE / 2)} ... ${text.slice(-MAX_MESSAGE / 2)}` : text;
+  return new KeelsonError(isKeelsonError(error) ? error.code : "Unreadable", message);
+}
