@@ -49,7 +49,7 @@ describe("stopSignals", () => {
 
     const end = signals.onRescan(() => (scans += 1));
     source.emit("SIGHUP");
-    await clock.advance(50);
+    await clock.advance(1);
     source.emit("SIGHUP");
     end();
     await clock.advance(50);
@@ -63,7 +63,7 @@ describe("stopSignals", () => {
     let scans = 0;
     stopSignals(source, clock).onRescan(() => (scans += 1));
 
-    for (let ms = 0; ms < 1_000; ms += 1) {
+    for (let ms = 0; ms < 990; ms += 1) {
       source.emit("SIGHUP");
       await clock.advance(1);
     }

@@ -25,7 +25,7 @@ export interface StopSignals {
 }
 
 /**
- * Several SIGHUPs within this interval trigger only one rescan of the directory. This keeps each signal cheap, which
+ * SIGHUPs trigger at most one rescan of the directory in this interval. This keeps each signal cheap, which
  * matters in a flood of SIGHUPs, because Node.js handles no I/O while signals keep arriving.
  */
 const TOGETHER_MS = 50;
@@ -53,9 +53,10 @@ export function stopSignals(source: SignalSource, clock: Clock = systemClock): S
     stop: () => controller.abort(abortError()),
     onRescan(listener) {
       let cancel: (() => void) | undefined;
+      let nextAt = 0;
       const soon = (): void => {
-        cancel ??= clock.after(TOGETHER_MS, () => {
-          cancel = undefined;
+        cancel ??= clock.after(Math.max(0, nextAt - clock.monotonic()), () => {
+          [cancel, nextAt] = [undefined, clock.monotonic() + TOGETHER_MS];
           listener();
         });
       };
