@@ -3,13 +3,13 @@ import { ManualClock } from "../../async/index.ts";
 import { gatherEvents } from "./gather-events.ts";
 
 /** An engine that is busy with this many objects, and a loop that counts its iterations. */
-function startLoop(objects: number) {
+function startLoop(objects: number, { isUsed = false, hasEdits = false } = {}) {
   const clock = new ManualClock();
   const stop = new AbortController();
   const load = {
     engine: { isBusy: true },
-    health: { isUsed: false },
-    cycle: { hasEdits: false, state: { inventory: { size: objects } } },
+    health: { isUsed },
+    cycle: { hasEdits, state: { inventory: { size: objects } } },
   };
   const loop = { clock, load, iterations: 0, isUrgent: false };
   const run = async (): Promise<void> => {
@@ -33,6 +33,17 @@ describe("the wait between two iterations", () => {
     await large.clock.advance(20_000);
 
     expect([small.iterations, large.iterations]).toEqual([10, 10]);
+  });
+
+  it.each([
+    [true, 1],
+    [false, 0],
+  ])("is short for the result of a render, even while health is checked: %s", async (hasEdits, iterations) => {
+    const loop = startLoop(0, { isUsed: true, hasEdits });
+
+    await loop.clock.advance(20);
+
+    expect(loop.iterations).toBe(iterations);
   });
 
   it.each<readonly [string, (loop: ReturnType<typeof startLoop>) => unknown]>([

@@ -25,7 +25,7 @@ export async function gatherEvents(
 ): Promise<void> {
   if (isUrgent()) return;
   const deadline = clock.monotonic() + Math.min(cycle.state.inventory.size * BUSY_MS_PER_OBJECT, BUSY_MS_AT_MOST);
-  await clock.sleep(health.isUsed ? TOGETHER_MS.health : TOGETHER_MS.decisions, signal);
+  await clock.sleep(health.isUsed && !cycle.hasEdits ? TOGETHER_MS.health : TOGETHER_MS.decisions, signal);
   while (engine.isBusy && !isUrgent() && !cycle.hasEdits && clock.monotonic() < deadline)
     await clock.sleep(TOGETHER_MS.decisions, signal);
 }
