@@ -66,8 +66,8 @@ class FindingTable {
       const [entry, found = []] = entryOf(source);
       const own = new Map(found.map(heldFinding).map((each) => [JSON.stringify(each), each]));
       const added = [...own].filter(([id]) => !this.#places.has(id));
-      left -= sizeOf(entry) + (own.size === 0 ? 0 : 30 + 15 * own.size);
-      for (const [, finding] of added) left -= sizeOf(finding);
+      left -= sizeOfEntry(entry) + (own.size === 0 ? 0 : 30 + 15 * own.size);
+      for (const [, finding] of added) left -= sizeOfEntry(finding);
       if (left < 0) break;
       for (const [id, finding] of added) this.#places.set(id, this.findings.push(finding) - 1);
       const findings = [...own.keys()].flatMap((id) => this.#places.get(id) ?? []);
@@ -120,7 +120,7 @@ function groupFindings(members: readonly Kept[]): readonly Finding[] {
 }
 
 /** Estimates an item's size in bytes as indented JSON. */
-function sizeOf(item: unknown): number {
+export function sizeOfEntry(item: unknown): number {
   return Buffer.byteLength(JSON.stringify(item)) * 1.2 + 40;
 }
 
@@ -129,7 +129,7 @@ export function within<T>(items: readonly T[], bytes: number): readonly T[] {
   let left = bytes;
   const fitting: T[] = [];
   for (const item of items) {
-    left -= sizeOf(item);
+    left -= sizeOfEntry(item);
     if (left < 0) break;
     fitting.push(item);
   }

@@ -17,13 +17,13 @@ import { adviceOn, overrideFor } from "../desired/contested.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
 import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { failureText } from "../health/failure-text.ts";
-import { groupedAddons } from "./addon-groups.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import { heldReport } from "./held.ts";
 import { within } from "./held-listing.ts";
 import { hasFailed, type Stages } from "./stages.ts";
 import { type AddonsInput, addonStatuses } from "./status-addons.ts";
-import { byUrgency, type FilesInput, fileStatuses, type KnownObjects } from "./status-files.ts";
+import { type FilesInput, fileStatuses, type KnownObjects } from "./status-files.ts";
+import { fittingLists, type Listed } from "./status-lists.ts";
 import type {
   HeldChangeReport,
   HeldReport,
@@ -37,16 +37,13 @@ import type {
 } from "./status-reports.ts";
 
 /**
- * The size limit of each list, in bytes of JSON. These limits keep the status and the saved state together below a
+ * The size limit of each list, in bytes of JSON. These limits, with those in `status-lists.ts`, keep the status and the saved state together below a
  * ConfigMap's 1 MiB, regardless of the number of objects and the length of messages. Entries that do not fit are only
  * counted.
  */
 const BUDGET = {
   objects: 130_000,
   problems: 120_000,
-  files: 130_000,
-  addons: 70_000,
-  moreAddons: 60_000,
   waits: 12_000,
 } as const;
 /** Messages are truncated to this length, because a webhook's response can be arbitrarily long. */
@@ -122,17 +119,15 @@ export function statusReport(input: StatusInput): StatusReport {
   const files = overview === undefined || input.isUrgentOnly ? [] : fileStatuses({ ...overview, problems });
   const edited = [...(input.edited ?? []), ...pausedEdits.map(({ addon }) => addon)];
   const known = input.isUrgentOnly ? undefined : overview?.known;
-  const byAddon = byUrgency(known ? addonStatuses({ ...input, files, known, packages, stages, edited }) : []).map(
-    shortened,
-  );
+  const byAddon = known ? addonStatuses({ ...input, files, known, packages, stages, edited }).map(shortened) : [];
+  const all: Listed = { addons: byAddon, files };
+  const { moreAddons = [], ...listed } = input.isComplete ? all : fittingLists(all);
   const lists = {
-    addons: input.isComplete ? byAddon : within(byAddon, BUDGET.addons),
+    ...listed,
     objects: within(objects, BUDGET.objects),
     held: held.objects,
     problems: within(problems, BUDGET.problems),
-    files: input.isComplete ? files : within(byUrgency(files), BUDGET.files),
   };
-  const moreAddons = groupedAddons(byAddon.slice(lists.addons.length), BUDGET.moreAddons);
   const leftOut = leftOutOf(lists, { objects, held: engine.kept, problems, files, addons: byAddon });
   const ready = files.reduce((sum, file) => sum + file.ready, 0);
   const isReady = files.every((file) => file.ready === file.objects);
