@@ -136,8 +136,9 @@ export class LoopReports {
         changeLog.report({ key: "reverted", level: "warn", message, fields: { error } });
       },
     };
+    const isBusy = (): boolean => this.#parts.engine.isBusy || this.#parts.packages.isBusy;
     return new StatusWriter(
-      { clock, names, reverted, intervalMs, report, state: () => this.#parts.saved, onReport, onError },
+      { clock, names, reverted, intervalMs, report, state: () => this.#parts.saved, isBusy, onReport, onError },
       stored,
     );
   }

@@ -21,11 +21,13 @@ describe("StatusWriter", () => {
   let errors: KeelsonError[];
   let desired: number;
   let path: string;
+  let isBusy: boolean;
   let state: EngineState;
   beforeEach(async () => {
     server = await startConfigMapServer();
     stop = new AbortController();
     errors = [];
+    isBusy = true;
     desired = 1;
     path = "/addons";
     state = { missing: { broken: [], wasEmpty: false, missing: [] }, kinds: ["ConfigMap"], confirmed: [] };
@@ -48,6 +50,7 @@ describe("StatusWriter", () => {
             now: clock.now(),
           }),
         state: () => state,
+        isBusy: () => isBusy,
         onError: (error) => errors.push(error),
       },
       stored,
@@ -114,6 +117,27 @@ describe("StatusWriter", () => {
 
     expect(writes()).toBe(before + 1);
     expect(written().summary.desired).toBe(2);
+  });
+
+  it("waits longer while work is under way, but not once it has ended", async () => {
+    const writer = writerOf();
+    desired = 2;
+    writer.begin(term());
+    await clock.advance(1_000);
+    await vi.waitFor(() => expect(written()).toMatchObject({ phase: "progressing" }), { interval: 2 });
+    await quiet();
+    const before = writes();
+
+    desired = 3;
+    writer.changed();
+    await clock.advance(3_000);
+    await server.client.raw("GET", "/marker").catch(() => {});
+    expect(writes()).toBe(before);
+
+    isBusy = false;
+    writer.changed();
+    await clock.advance(1_000);
+    await settled(before + 1);
   });
 
   it("writes nothing if only the time has changed", async () => {

@@ -22,6 +22,8 @@ export interface StatusWriterOptions {
    */
   readonly report: (options?: Pick<StatusInput, "isUrgentOnly">) => StatusReport;
   readonly state: () => SavedState;
+  /** Whether writes or renders are under way. */
+  readonly isBusy: () => boolean;
   /** The reverted changes that `keelson override` needs. A failure to store them does not delay the status. */
   readonly reverted?: {
     readonly set: string;
@@ -92,7 +94,7 @@ export class StatusWriter {
   /** Schedules a write. Set `isAwaited` to write sooner, if the reconcile loop or `keelson wait` is waiting for the status. */
   changed(isAwaited = false): void {
     this.#isAwaited ||= isAwaited;
-    this.#burst.changed(this.#isUnderWay && !isAwaited ? UNDER_WAY_MS : TOGETHER_MS);
+    this.#burst.changed(this.#isUnderWay && !isAwaited && this.#options.isBusy() ? UNDER_WAY_MS : TOGETHER_MS);
   }
 
   /** Schedules a write without waiting for further changes. */
