@@ -15,6 +15,7 @@ export class NewWebhooks {
   readonly #steps: Steps;
   /** The versions that have no webhook to withhold, or whose wait has ended. */
   readonly #released: WeakSet<Version> = new WeakSet();
+  #allReleased: readonly Named[] | undefined;
   #withheld: ReadonlySet<string> = new Set();
 
   constructor(ports: PackagesPorts, steps: Steps) {
@@ -23,6 +24,7 @@ export class NewWebhooks {
 
   /** The keys of the webhook configurations that wait. It is the same set for as long as they are the same. */
   withheldIn(packages: readonly Named[]): ReadonlySet<string> {
+    if (packages === this.#allReleased) return this.#withheld;
     const keys = packages.flatMap((subject) => {
       const version = activeOf(subject.addon);
       if (this.#released.has(version)) return [];
@@ -36,6 +38,7 @@ export class NewWebhooks {
       return [];
     });
     if (!haveSameItems(keys, [...this.#withheld])) this.#withheld = new Set(keys);
+    this.#allReleased = keys.length === 0 ? packages : undefined;
     return this.#withheld;
   }
 

@@ -22,7 +22,6 @@ import {
   isChanging,
   isRefreshPending,
   isRejected,
-  type Named,
   owesHooks,
   pinOf,
   renderOf,
@@ -226,7 +225,7 @@ function startedHook(facts: PackageFacts): ObjectRef | undefined {
 }
 
 /** Only a hook, or the render of a chart, suspends writes. */
-export function maySuspend({ addon }: Named): boolean {
+export function maySuspend(addon: Addon): boolean {
   return addon.attempt !== undefined || activeRender(addon)?.details?.chart !== undefined;
 }
 

@@ -1,7 +1,7 @@
 import type { ManifestObject, ManifestSnapshot } from "../../manifest/index.ts";
 import { type Digest, equalJson } from "../../object/index.ts";
 import type { Term } from "../../runtime/index.ts";
-import type { FoundPackage } from "../../source/index.ts";
+import { type FoundPackage, referencesOf } from "../../source/index.ts";
 import { Checks } from "../check/index.ts";
 import {
   type HookJob,
@@ -9,12 +9,14 @@ import {
   isUsable,
   type Member,
   type Named,
+  named,
   renderOf,
   type State,
   type Task,
   wantedOf,
 } from "../decide/index.ts";
 import type { PackageView } from "../desired/package-view.ts";
+import { AddonIndex } from "../health/addon-rows.ts";
 import { cleanupStep, disposableHooks } from "../hooks/cleanup.ts";
 import { jobOf } from "../hooks/hooks.ts";
 import { attemptStep, clearStep, isWrittenOrStuck, startStep } from "../hooks/steps.ts";
@@ -63,6 +65,8 @@ export class Packages {
   readonly #webhooks: NewWebhooks;
   #records: { readonly addons: State["addons"]; readonly all: readonly Named[] } | undefined;
   readonly #views: PackageViews = new PackageViews();
+  readonly #withAttempts: AddonIndex = new AddonIndex(({ attempt }) => attempt !== undefined);
+  readonly #suspending: AddonIndex = new AddonIndex(maySuspend);
   #jobs: ReadonlyMap<string, HookJob> = new Map();
   /** Whether a hook has waited for objects or files in the last {@link run}. */
   #isWaiting = false;
@@ -102,10 +106,21 @@ export class Packages {
    * view keeps its identity.
    */
   get views(): readonly PackageView[] {
-    const waiting = new Set(Array.from(this.withheld, (key) => this.#ports.view.state.inventory.get(key)?.addon));
-    return this.#views.of(this.#files.written, (written) => {
-      const facts = this.#factsOf(nameOf(written), this.#files.resolve(written));
-      return { facts, isWaiting: waiting.has(facts.name), isFirst: this.#files.foundOf(facts.name) === facts.found };
+    const { written: all } = this.#files;
+    if (all.length === 0) return [];
+    const [{ situation }, { withheld }] = [this.#ports.view, this];
+    const waiting = new Set(Array.from(withheld, (key) => situation.state.inventory.get(key)?.addon));
+    return this.#views.of(all, {
+      shared: [situation.requests, withheld],
+      inputOf: (written) => {
+        const facts = this.#factsOf(nameOf(written), this.#files.resolve(written));
+        return { facts, isWaiting: waiting.has(facts.name), isFirst: this.#files.foundOf(facts.name) === facts.found };
+      },
+      steadyRecordOf: (written) => {
+        const subject = referencesOf(written).length === 0 ? named(situation.state, written.name) : undefined;
+        const isSteady = subject && situation.isSteady?.(situation, subject) && !this.#failureOf(subject.name);
+        return isSteady ? subject.addon : undefined;
+      },
     });
   }
 
@@ -117,7 +132,7 @@ export class Packages {
   /** See `ClusterView.jobs`. It is the same map for as long as nothing changes. */
   get jobs(): ReadonlyMap<string, HookJob> {
     const { view, clock } = this.#ports;
-    const jobs = this.#all.flatMap(({ name, addon: { attempt } }) => {
+    const jobs = [...this.#withAttempts.of(view.state)].flatMap(([name, { attempt }]) => {
       const job = attempt && jobOf(attempt, clock.now(), view.control.packages?.get(name)?.retry);
       return job === undefined ? [] : [[name, job] as const];
     });
@@ -142,7 +157,7 @@ export class Packages {
 
   /** The packages whose writes wait, for a hook or a refresh. */
   get suspensions(): ReadonlyMap<string, Suspension> {
-    const entries = this.#all.filter(maySuspend).flatMap(({ name }) => {
+    const entries = [...this.#suspending.of(this.#ports.view.state).keys()].flatMap((name) => {
       const found = this.#files.foundOf(name) ?? { kind: "invalid", name, folder: "", input: "", problems: [] };
       const suspension = suspensionOf(this.#factsOf(name, found));
       return suspension === undefined ? [] : [[name, suspension] as const];
@@ -348,15 +363,18 @@ export class Packages {
 
   #factsOf(name: string, found: ResolvedPackage): PackageFacts {
     const ports = this.#ports;
-    const failure = this.#steps.failureOf(name) ?? this.rotations.failureOf(name);
     return {
       ports,
       name,
       found,
-      failure,
+      failure: this.#failureOf(name),
       addon: ports.view.state.addons.get(name),
       isBeingWritten: this.#files.isBeingWritten(name),
     };
+  }
+
+  #failureOf(name: string): PackageFacts["failure"] {
+    return this.#steps.failureOf(name) ?? this.rotations.failureOf(name);
   }
 
   #plannedOf(name: string): Planned {

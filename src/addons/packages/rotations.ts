@@ -9,6 +9,7 @@ import type { Term } from "../../runtime/index.ts";
 import { currentPasswords, withPasswords } from "../cycle/current-passwords.ts";
 import type { SetView } from "../cycle/view.ts";
 import { type Addon, activeOf, Draft, type Situation, type State } from "../decide/index.ts";
+import { AddonIndex } from "../health/addon-rows.ts";
 import { storesVolumes } from "../store/rendered.ts";
 import { locate } from "../take-over/managers.ts";
 import type { PackageFiles } from "./package-files.ts";
@@ -55,6 +56,7 @@ export class Rotations {
   /** By key. */
   readonly #failed: Map<string, FailedCheck> = new Map();
   readonly #secrets: WeakMap<Addon, readonly string[]> = new WeakMap();
+  readonly #guarding: AddonIndex = new AddonIndex((addon) => this.#secretsOf(addon).length > 0);
 
   constructor(ports: PackagesPorts, files: PackageFiles, programs: () => Promise<ProgramRenders>) {
     this.#ports = ports;
@@ -64,12 +66,14 @@ export class Rotations {
 
   /** By key. */
   get guarded(): ReadonlyMap<string, Guarded> {
-    const entries = [...this.#ports.view.state.addons.values()].flatMap((addon) => {
-      const secrets = addon.renders.length === 0 ? [] : (this.#secrets.get(addon) ?? guardedSecrets(addon));
-      this.#secrets.set(addon, secrets);
-      return secrets;
-    });
+    const entries = [...this.#guarding.of(this.#ports.view.state).values()].flatMap((each) => this.#secretsOf(each));
     return new Map(entries.map((key) => [key, { checked: this.#checked.get(key) }]));
+  }
+
+  #secretsOf(addon: Addon): readonly string[] {
+    const secrets = addon.renders.length === 0 ? [] : (this.#secrets.get(addon) ?? guardedSecrets(addon));
+    this.#secrets.set(addon, secrets);
+    return secrets;
   }
 
   /** A promise for each running check. None rejects. */

@@ -27,8 +27,8 @@ Choices.prototype.of = function (situation, name) {
 };
 
 const viewsOf = PackageViews.prototype.of;
-PackageViews.prototype.of = function (packages, inputOf) {
-  const views = viewsOf.call(this, packages, inputOf);
-  compare("views", views, viewsOf.call(new PackageViews(), packages, inputOf));
+PackageViews.prototype.of = function (packages, sources) {
+  const views = viewsOf.call(this, packages, sources);
+  compare("views", views, viewsOf.call(new PackageViews(), packages, sources));
   return views;
 };
