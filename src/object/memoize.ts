@@ -22,5 +22,7 @@ export function memoizeByText<T>(compute: (text: string) => T, maxCharacters: nu
 
 /** Whether two lists have identical (`===`) items in the same order. Use it to check that the inputs of a cache are unchanged. */
 export function haveSameItems(a: readonly unknown[], b: readonly unknown[]): boolean {
-  return a.length === b.length && a.every((each, at) => each === b[at]);
+  if (a.length !== b.length) return false;
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+  return true;
 }

@@ -1,8 +1,10 @@
 import {
+  type Addon,
   activeOf,
   type Choice,
   choose,
   type Item,
+  type Named,
   named,
   type Situation,
   type State,
@@ -21,6 +23,8 @@ export class Choices {
   readonly steady: SteadyAddons = new SteadyAddons();
   readonly #choices: Map<string, Choice> = new Map();
   #indexed: { readonly inventory: State["inventory"]; readonly items: ReadonlyMap<string, Items> } | undefined;
+  /** For each record that was not open: the inventory at that time. It stays so for as long as it is steady. */
+  readonly #closed: WeakMap<Addon, State["inventory"]> = new WeakMap();
   /** Undefined until all add-ons have been looked at. */
   #open: readonly string[] | undefined;
   /** No choice has been cached since the last {@link touch}. */
@@ -48,7 +52,16 @@ export class Choices {
 
   /** Called when nothing is left to decide. */
   settle(situation: Situation): void {
-    this.#open = [...(this.#open ?? situation.state.addons.keys())].filter((name) => this.#isOpen(situation, name));
+    const names = [...(this.#open ?? situation.state.addons.keys())];
+    this.#open = names.filter((name) => {
+      const subject = named(situation.state, name);
+      if (subject === undefined) return false;
+      const { inventory } = situation.state;
+      if (this.#closed.get(subject.addon) === inventory && this.steady.has(situation, subject)) return false;
+      if (this.#isOpen(situation, subject)) return true;
+      this.#closed.set(subject.addon, inventory);
+      return false;
+    });
   }
 
   of(situation: Situation, name: string): Choice | undefined {
@@ -73,9 +86,7 @@ export class Choices {
     return this.#indexed.items.get(name) ?? [];
   }
 
-  #isOpen(situation: Situation, name: string): boolean {
-    const addon = situation.state.addons.get(name);
-    if (addon === undefined) return false;
+  #isOpen(situation: Situation, { name, addon }: Named): boolean {
     const [choice, { members }] = [this.of(situation, name), activeOf(addon).manifests];
     const isQuiet =
       ["current", "unmanaged", "error"].includes(choice?.reason.kind ?? "") && tasksOf(situation, [name]).length === 0;

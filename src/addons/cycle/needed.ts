@@ -1,4 +1,5 @@
 // Keeps the manifests in memory that decisions and the engine need.
+import { haveSameItems } from "../../object/index.ts";
 import {
   type Addon,
   activeOf,
@@ -24,6 +25,8 @@ export class Needed {
   /** For each record whose manifests are loaded: the input and the pin for which that was done. */
   #loaded: WeakMap<Addon, string> = new WeakMap();
   #inventory: State["inventory"] | undefined;
+  /** What the last {@link load} has read. */
+  #inputs: readonly unknown[] = [];
   #freedAt = 0;
 
   constructor(bodies: Bodies, merger: Merger) {
@@ -37,6 +40,9 @@ export class Needed {
    */
   async load(wanted: Wanted, overrides: StoredText | undefined, signal: AbortSignal): Promise<void> {
     const { addons, inventory } = wanted.state;
+    const inputs = [addons, inventory, wanted.requests, wanted.leader.files, overrides];
+    if (haveSameItems(inputs, this.#inputs)) return;
+    this.#inputs = [];
     const due = [...addons].filter(([name, addon]) => this.#loaded.get(addon) !== purposeOf(wanted, name));
     const members = [
       ...due.flatMap(([name, addon]) => membersOf(wanted, name, addon)),
@@ -48,7 +54,7 @@ export class Needed {
       this.#merger.use(overrides, digests, signal),
     ]);
     for (const [name, addon] of due) this.#loaded.set(addon, purposeOf(wanted, name));
-    this.#inventory = inventory;
+    [this.#inventory, this.#inputs] = [inventory, inputs];
   }
 
   /** Whether a decision about an add-on has what it needs. */
@@ -71,7 +77,7 @@ export class Needed {
       ...more,
     ];
     this.#bodies.retain(new Set(keysOfMembers(members)));
-    this.#freedAt = this.#bodies.size;
+    [this.#freedAt, this.#inputs] = [this.#bodies.size, []];
     this.#loaded = new WeakMap([...addons].map(([name, addon]) => [addon, purposeOf(wanted, name)]));
   }
 }

@@ -19,6 +19,8 @@ interface Inputs {
   /** Undefined unless the version follows the cluster's APIs. */
   readonly apis: string | undefined;
   readonly items: readonly (readonly [key: string, item: Item])[];
+  /** A stored inventory that has these items, which spares comparing them. */
+  inventory: State["inventory"];
 }
 
 /** A cache of one result of `choose`. It decides nothing itself: `test/life-cycle/steady.test.ts` compares the two. */
@@ -30,14 +32,19 @@ export class SteadyAddons {
     const inputs = this.#inputs.get(addon);
     if (inputs?.requests !== requests || inputs.rejected !== state.rejected) return false;
     if (inputs.apis !== undefined && inputs.apis !== cluster.apis) return false;
-    return inputs.items.every(([key, item]) => state.inventory.get(key) === item);
+    const { inventory } = state;
+    return inputs.inventory === inventory || inputs.items.every(([key, item]) => inventory.get(key) === item);
   };
 
-  /** Called with a result of `choose`. */
+  /** Called with a result of `choose`. The state must not be a draft's, whose inventory changes in place. */
   note(situation: Situation, subject: Named, { reason, activation, render }: Choice): void {
-    if (reason.kind !== "current" || (activation ?? render) !== undefined || this.has(situation, subject)) return;
-    const inputs = inputsOf(situation, subject);
-    if (inputs !== undefined) this.#inputs.set(subject.addon, inputs);
+    if (reason.kind !== "current" || (activation ?? render) !== undefined) return;
+    const known = this.has(situation, subject) ? this.#inputs.get(subject.addon) : undefined;
+    if (known !== undefined) known.inventory = situation.state.inventory;
+    else {
+      const inputs = inputsOf(situation, subject);
+      if (inputs !== undefined) this.#inputs.set(subject.addon, inputs);
+    }
   }
 }
 
@@ -56,5 +63,5 @@ function inputsOf(situation: Situation, subject: Named): Inputs | undefined {
   });
   return items.length < version.manifests.members.size
     ? undefined
-    : { requests, rejected: state.rejected, apis, items };
+    : { requests, rejected: state.rejected, apis, items, inventory: state.inventory };
 }

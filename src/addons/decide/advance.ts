@@ -46,13 +46,18 @@ export function advance(situation: Situation, scope?: Scope): State {
   } else if (hasSettled(situation)) settle(draft);
   if (!isUsable(draft.situation)) return draft.state;
   noteEmptied(draft);
-  for (const name of scope?.addons ?? inOrder(draft.state))
-    for (const decide of DECISIONS) {
-      const subject = named(draft.state, name);
-      if (subject !== undefined) decide(draft, subject);
-    }
+  for (const name of scope?.addons ?? inOrder(draft.state)) decideAbout(draft, name);
   for (const key of scope?.objects ?? situation.state.inventory.keys()) forgetDeleted(draft, key);
   return draft.state;
+}
+
+function decideAbout(draft: Draft, name: AddonName): void {
+  const { stored } = draft;
+  const unchanged = named(stored, name);
+  for (const decide of DECISIONS) {
+    const subject = draft.state === stored ? unchanged : named(draft.state, name);
+    if (subject !== undefined) decide(draft, subject);
+  }
 }
 
 /** Removed add-ons come last, so that a rename takes over the active version instead of a removal, and makes no revision. */
