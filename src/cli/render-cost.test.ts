@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_MAPS } from "../addons/index.ts";
+import { DashboardHistory } from "../dashboard/views/history.ts";
 import { fieldOf, MASKED_ANNOTATION } from "../object/index.ts";
 import {
   chartOf,
@@ -61,6 +62,18 @@ async function site(seconds = 0) {
   };
 }
 
+/** The requests that reach a server in this process from now on, each with the end of its path. */
+function recordRequests(): string[] {
+  const requests: string[] = [];
+  const onRequest = (message: unknown): void => {
+    const { method, url: target = "" } = (message as { request: IncomingMessage }).request;
+    requests.push(`${method} ${target.replace(/.*\/|\?.*/g, "")}`);
+  };
+  subscribe("http.server.request.start", onRequest);
+  onTestFinished(() => void unsubscribe("http.server.request.start", onRequest));
+  return requests;
+}
+
 describe.skipIf(LACKS_PROGRAMS)("a command for one chart", () => {
   it.each([["plan"], ["plan", "--offline"], ["values"], ["values", "--offline"]])(
     "renders no other: %s %s",
@@ -111,13 +124,7 @@ it.skipIf(LACKS_PROGRAMS)("imports a release with one render, and one read and d
   const path = join(folder, "chart");
   const install = ["install", "web", path, `--kube-apiserver=${url}`, "--disable-openapi-validation"];
   await promisify(execFile)(PROGRAMS.helm, install, { env: { HOME: folder } });
-  const requests: string[] = [];
-  const onRequest = (message: unknown): void => {
-    const { method, url: target = "" } = (message as { request: IncomingMessage }).request;
-    requests.push(`${method} ${target.replace(/.*\/|\?.*/g, "")}`);
-  };
-  subscribe("http.server.request.start", onRequest);
-  onTestFinished(() => void unsubscribe("http.server.request.start", onRequest));
+  const requests = recordRequests();
 
   const { out, renders } = await run("import", "web", "--chart", path);
 
@@ -154,6 +161,30 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that generates a password", () => {
       (await client.get(CONFIG_MAPS, { namespace: "default", name })).metadata.annotations?.[MASKED_ANNOTATION];
     expect([await masks("a"), await masks("b")]).toEqual([expect.stringContaining("data.v"), undefined]);
   });
+});
+
+it("reads the manifests of a revision once for the dashboard's history", async () => {
+  const { root, run, client } = await site();
+  const history = new DashboardHistory({ client, set: "", revisionNamespace: "keelson-system" });
+  const versions = async () =>
+    (await history.revisions(new AbortController().signal, "a", undefined)).revisions.map(({ version }) => version);
+  for (const version of ["v1", "v2", "v3"]) {
+    const metadata = { name: "a", labels: { "app.kubernetes.io/version": version } };
+    const files = { "a.json": JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) };
+    writeFiles(
+      root,
+      inFolder("a", { ...files, "keelson.yaml": descriptor({ manifests: ["a.json"] }, "a", "default") }),
+    );
+    await run("apply");
+  }
+  const requests = recordRequests();
+
+  expect(await versions()).toEqual(["v3", "v2", "v1"]);
+  const first = requests.splice(0);
+  expect(await versions()).toEqual(["v3", "v2", "v1"]);
+
+  const packs = (all: readonly string[]) => all.filter((each) => each.includes("keelson-objects")).length;
+  expect(packs(requests)).toBeLessThan(packs(first));
 });
 
 it.skipIf(LACKS_PROGRAMS)(

@@ -27,6 +27,7 @@ export interface HistoryPlace {
 }
 
 const MAX_OBJECTS = 200;
+const MAX_VERSIONS = 5000;
 
 /** Reads the revision history from the cluster, but only when a dashboard page needs it. */
 export class DashboardHistory {
@@ -34,6 +35,8 @@ export class DashboardHistory {
   /** The newest revision that has been read. */
   #known: RevisionView | undefined;
   #isAsking = false;
+  /** An add-on's page asks again after each revision, and a version needs all manifests of its revision. */
+  #versions: Map<string, string | undefined> = new Map();
 
   constructor(place: HistoryPlace) {
     this.#place = place;
@@ -46,7 +49,8 @@ export class DashboardHistory {
 
   async revisions(signal: AbortSignal, text: string | undefined, status: StatusReport | undefined): Promise<Revisions> {
     const set = await readHistorySet(this.ports(signal));
-    const history = await historyOf(set, { addon: text, status, signal });
+    if (this.#versions.size > MAX_VERSIONS) this.#versions = new Map();
+    const history = await historyOf(set, { addon: text, status, signal, versions: this.#versions });
     const { revisions, hold, pins, addon } = history;
     const rejected = rejectedRevisions(set, revisions);
     const newestFirst = revisions

@@ -3,7 +3,6 @@ import {
   changeOf,
   type Entry,
   isInstalled,
-  type Member,
   type Named,
   ownCause,
   renderOf,
@@ -15,13 +14,23 @@ import type { AddonOutcome, HistoryReport } from "./reports.ts";
 
 type Row = HistoryReport["revisions"][number];
 
+/** The version that manifests show, by their digest. */
+type KnownVersions = Map<string, string | undefined>;
+
+/** How to find the versions of manifests. */
+export interface VersionReading {
+  /** Filled by each call. A caller that keeps it reads no manifest twice. */
+  readonly versions?: KnownVersions;
+  readonly signal: AbortSignal;
+}
+
 const MAX_ATTEMPTS = 5;
 
 /** The revisions that changed an add-on, and the one to which it is pinned. */
 export async function revisionsOfAddon(
   set: HistorySet,
   subject: Named,
-  { pin, signal }: { readonly pin: number | undefined; readonly signal: AbortSignal },
+  { pin, ...reading }: VersionReading & { readonly pin: number | undefined },
 ): Promise<readonly Row[]> {
   const [{ revisions, state }, { name, addon }] = [set, subject];
   const numbers = new Set([...addon.history.map(({ revision }) => revision), pin ?? 0]);
@@ -33,9 +42,10 @@ export async function revisionsOfAddon(
       return entry === undefined ? [] : { revision, entry, chart };
     });
   const withoutChart = entries.flatMap(({ entry, chart }) => (chart === undefined ? entry : []));
-  const versions = await versionsOf(set, withoutChart, signal);
+  const versions = await versionsOf(set, withoutChart, reading);
   return entries.map(({ revision, entry, chart }) => {
-    const [summary, version] = [revisions.summary(revision, name), chart?.version ?? versions.get(entry)];
+    const summary = revisions.summary(revision, name);
+    const version = chart?.version ?? versions.get(entry.version.manifests.digest);
     return {
       ...summary,
       ...changeIn(summary, subject, entry),
@@ -49,16 +59,18 @@ export async function revisionsOfAddon(
 async function versionsOf(
   { bodies }: HistorySet,
   entries: readonly Entry[],
-  signal: AbortSignal,
-): Promise<ReadonlyMap<Entry, string | undefined>> {
-  const membersOf = ({ version }: Entry): readonly Member[] => [...version.manifests.members.values()];
-  await bodies.load(entries.flatMap(membersOf), signal).catch(ifUnreadable);
-  return new Map(
-    entries.map((entry) => [
-      entry,
-      versionOfObjects(membersOf(entry).flatMap((each) => bodies.getAsStored(each) ?? [])),
-    ]),
-  );
+  { signal, versions = new Map() }: VersionReading,
+): Promise<KnownVersions> {
+  const unknown = entries.map(({ version }) => version.manifests).filter(({ digest }) => !versions.has(digest));
+  const all = unknown.flatMap(({ members }) => [...members.values()]);
+  await bodies.load(all, signal).catch(ifUnreadable);
+  const partial: KnownVersions = new Map();
+  for (const { digest, members } of unknown) {
+    const objects = [...members.values()].flatMap((each) => bodies.getAsStored(each) ?? []);
+    // A lost Secret may be restored, so what is left is not remembered.
+    (objects.length === members.size ? versions : partial).set(digest, versionOfObjects(objects));
+  }
+  return new Map([...versions, ...partial]);
 }
 
 function changeIn(

@@ -4,7 +4,7 @@ import type { RevisionSummary } from "../../history/index.ts";
 import type { OperationIo } from "../../setup/index.ts";
 import { withClient } from "../../setup/index.ts";
 import { findStatusIfReadable } from "../status/stored-status.ts";
-import { revisionsOfAddon, unappliedOfAddon } from "./addon-history.ts";
+import { revisionsOfAddon, unappliedOfAddon, type VersionReading } from "./addon-history.ts";
 import { addonWithHistory } from "./addon-names.ts";
 import { type HistorySet, historyPorts, readHistorySet } from "./history-ports.ts";
 import type { HistoryReport } from "./reports.ts";
@@ -18,16 +18,15 @@ export function history(settings: Settings, io: OperationIo, addon?: string): Pr
   });
 }
 
-interface HistoryQuery {
+interface HistoryQuery extends VersionReading {
   readonly addon?: string | undefined;
   readonly status?: StatusReport | undefined;
-  readonly signal: AbortSignal;
 }
 
 /** The revisions of a set or of one add-on, oldest first, with the pins. `status` tells why an upgrade is not applied. */
 export async function historyOf(
   set: HistorySet,
-  { addon: text, status, signal }: HistoryQuery,
+  { addon: text, status, ...reading }: HistoryQuery,
 ): Promise<HistoryReport> {
   const { setPin, pins = [] } = set.control;
   const reportOf = (shown: readonly PinReport[]): Pick<HistoryReport, "hold" | "pins"> => ({
@@ -42,7 +41,7 @@ export async function historyOf(
   const own = pins.filter(({ addon }) => addon === subject.name);
   return {
     addon: subject.name,
-    revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, signal }),
+    revisions: await revisionsOfAddon(set, subject, { pin: (own[0] ?? setPin)?.revision, ...reading }),
     ...reportOf(own.map(pinReport)),
     ...unappliedOfAddon(set, subject, status),
   };
