@@ -163,6 +163,28 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that generates a password", () => {
   });
 });
 
+it("lints five environments with no more decryptions than one", async () => {
+  const { root, run } = await site();
+  const sops = join(folderOf({ sops: '#!/bin/sh\necho >>"$0.log"\nexit 128\n' }), "sops");
+  chmodSync(sops, 0o755);
+  const value = "ENC[AES256_GCM,data:YQ==,iv:YQ==,tag:YQ==,type:str]";
+  const metadata = `sops: {mac: "${value}", version: 3.9.0, lastmodified: "2026-01-01T00:00:00Z", age: [{recipient: age1x, enc: x}]}`;
+  writeFiles(root, {
+    "a.yaml": `apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData: {a: "${value}"}\n${metadata}`,
+  });
+  const decryptionsWith = async (...names: string[]) => {
+    for (const name of names) writeFiles(root, { [`_environments/${name}/README`]: name });
+    writeFileSync(`${sops}.log`, "");
+    await run("lint", root, `--sops=${sops}`);
+    return readFileSync(`${sops}.log`).length;
+  };
+
+  const one = await decryptionsWith("a");
+
+  expect(one).toBeGreaterThan(0);
+  expect(await decryptionsWith("b", "c", "d", "e")).toBe(one);
+});
+
 it("reads the manifests of a revision once for the dashboard's history", async () => {
   const { root, run, client } = await site();
   const history = new DashboardHistory({ client, set: "", revisionNamespace: "keelson-system" });

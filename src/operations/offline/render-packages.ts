@@ -115,8 +115,17 @@ export async function* eachEnvironment(settings: Settings, io: OfflineIo): Async
   const source = commandSource(settings, io);
   const first = await loadEnvironment(source, settings.environment, io.signal);
   const names = (settings.environment === undefined && first.environments?.available) || [];
-  if (names.length === 0) yield first;
-  for (const name of names) yield await loadEnvironment(source, [name], io.signal);
+  if (names.length === 0) return yield first;
+  // Each change of the selection reads and decrypts all files again.
+  const all = await loadEnvironment(source, names, io.signal);
+  for (const name of names) yield inEnvironment(all, [name]);
+}
+
+/** A snapshot with several environments, as a cluster that selects only these sees it. */
+export function inEnvironment(files: ManifestSnapshot, names: readonly string[]): ManifestSnapshot {
+  const { environments: all } = files;
+  const selected = names.flatMap((name) => all?.selected.find((each) => each.name === name) ?? []);
+  return { ...files, ...(all && { environments: { ...all, selected } }) };
 }
 
 /** The environments that were selected for a snapshot, in the format of `--environment`. */

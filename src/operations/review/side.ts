@@ -12,6 +12,7 @@ import {
   type ValidPackage,
   withPackages,
 } from "../../source/index.ts";
+import { inEnvironment } from "../offline/render-packages.ts";
 
 /** An override of an object. */
 export type Override = ReturnType<Awaited<ReturnType<typeof loadOverrides>>["readOverrides"]>["overrides"][number];
@@ -54,9 +55,7 @@ export interface Sides {
 /** Merges the environment's overrides of add-ons. Reads no file again. */
 export async function sideOf(revision: Revision, environment: readonly string[]): Promise<Side> {
   const { layersOf, readOverrides, overrideAddons } = await loadOverrides();
-  const { environments: all } = revision.files;
-  const selected = environment.flatMap((name) => all?.selected.find((each) => each.name === name) ?? []);
-  const files = { ...revision.files, ...(all && { environments: { ...all, selected } }) };
+  const files = inEnvironment(revision.files, environment);
   const read = readOverrides(layersOf(files));
   const { files: enabled, found } = overrideAddons(files, read.overrides, { isPartial: true });
   const packages = found.map(({ folder, name = `${folder}/` }) => ({ name, folder }));
