@@ -16,6 +16,7 @@ import { help, parseOptions, type Settings } from "./options.ts";
 import { updatePage } from "./page.ts";
 import { measureCharts } from "./parts/charts.ts";
 import { measureChartsDaemon } from "./parts/charts-daemon.ts";
+import { measureCommands } from "./parts/commands.ts";
 import { measureCommits } from "./parts/commits.ts";
 import { measureControllers, measureFewControllers, measureIdleControllers } from "./parts/controllers.ts";
 import { measureDaemonParts } from "./parts/daemon.ts";
@@ -74,6 +75,7 @@ const GROUPS: readonly {
   { parts: ["overrides"], measure: measureOverrides },
   { parts: ["environment"], measure: measureEnvironment },
   { parts: ["review"], measure: measureReview },
+  { parts: ["commands"], measure: measureCommands },
   { parts: ["removal"], measure: measureRemoval },
   { parts: ["earlier"], measure: measureEarlier },
   { parts: ["delivery"], measure: measureDelivery },

@@ -31,6 +31,7 @@ export const PAGE_PARTS = [
 ] as const;
 /** Benchmarks that run only if `--only` names them. Their results are printed, but not saved. */
 export const OTHER_PARTS = [
+  "commands",
   "earlier",
   "charts-daemon",
   "serving",
