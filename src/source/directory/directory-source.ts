@@ -3,7 +3,6 @@ import { isAborted } from "../../errors/index.ts";
 import type { Exclusion, IgnoredFile, ManifestSnapshot } from "../../manifest/index.ts";
 import { Interner } from "../../manifest/index.ts";
 import { requireLocalPath } from "../artifact/reference.ts";
-import { loadDecrypted } from "../sops/load-decrypted.ts";
 import type { SopsOptions } from "../sops/run-sops.ts";
 import type { Source, SourceListener } from "../source.ts";
 import { buildSnapshot } from "./build-snapshot.ts";
@@ -13,6 +12,7 @@ import { type DirectoryRole, ENVIRONMENTS_FOLDER, isEnvironmentPath } from "./fi
 import { type FileSystem, nodeFileSystem } from "./file-system.ts";
 import { withoutSharedFiles } from "./hide-shared.ts";
 import { reloadTouched } from "./load-file.ts";
+import { loadFiles } from "./load-files.ts";
 import { scanDirectory } from "./scan.ts";
 import type { ScanResult } from "./scan-result.ts";
 import { TimeLimit } from "./time-limit.ts";
@@ -69,8 +69,6 @@ const AFTER_REDUCTION_POLL_MS = 200;
  * directory needs.
  */
 const READ_WITHIN_MS = 2 * 60_000;
-/** The scan yields to the event loop each time it has loaded this many bytes of manifests. */
-const YIELD_BYTES = 256 * 1024;
 
 /** A directory of manifests, scanned recursively. */
 export class DirectorySource implements Source {
@@ -255,23 +253,14 @@ export class DirectorySource implements Source {
   async #scanOnce(signal: AbortSignal): Promise<ScanResult> {
     throwIfAborted(signal);
     const { scan, now } = this.#stillScanned() ?? this.#scan();
-    let bytes = 0;
     // Use a new string interner for each scan. A long-lived interner would keep every string that it has ever seen in
     // memory.
-    const interner = new Interner();
-    for (const { path, seen, shown } of this.#ledger.due(now)) {
-      if (seen === undefined) continue;
-      const isRaw = this.#options.role === "overrides" || isEnvironmentPath(path);
-      const options = { fileSystem: this.#fileSystem, interner, limit: this.#limit, previous: shown, isRaw };
-      const loaded = await loadDecrypted(seen, { ...options, sops: this.#sops }, signal);
+    const shared = { fileSystem: this.#fileSystem, interner: new Interner(), limit: this.#limit, sops: this.#sops };
+    const isRaw = (path: string): boolean => this.#options.role === "overrides" || isEnvironmentPath(path);
+    for await (const [path, loaded] of loadFiles(this.#ledger.due(now), { ...shared, isRaw }, signal)) {
       this.#ledger.settle(path, loaded, this.#clock.monotonic());
       // Force a new scan if the file changed between the last scan and this read.
       if (loaded === undefined) this.#news += 1;
-      bytes += loaded?.size ?? 0;
-      if (bytes < YIELD_BYTES) continue;
-      bytes = 0;
-      await new Promise((resolve) => setImmediate(resolve));
-      throwIfAborted(signal);
     }
     this.#noteSurroundings(scan);
     return scan;

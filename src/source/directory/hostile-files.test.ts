@@ -103,21 +103,44 @@ describe("a hostile file", { timeout: 120_000 }, () => {
 });
 
 describe("TimeLimit", () => {
-  it("aborts endless work, including a regular expression", () => {
+  it("aborts endless work, including a regular expression, but not the work beside it", async () => {
     const limit = new TimeLimit(20);
+    const endless = () => /^(a+)+$/.test(`${"a".repeat(60)}b`);
 
-    expect(limit.run(() => /^(a+)+$/.test(`${"a".repeat(60)}b`))).toMatchObject({ kind: "ended" });
-    expect(limit.run(() => "done")).toEqual({ kind: "done", value: "done" });
+    const results = await Promise.all([() => 1, endless, () => 2, endless].map((work) => limit.run<unknown>(work)));
+
+    expect(results).toEqual([
+      { kind: "done", value: 1 },
+      { kind: "ended" },
+      { kind: "done", value: 2 },
+      { kind: "ended" },
+    ]);
   });
 
-  it("does not count time in which the work gets no CPU", () => {
+  it("does not count the time of earlier work", async () => {
+    const limit = new TimeLimit(100);
+    const busy = () => {
+      const before = process.cpuUsage();
+      while (process.cpuUsage(before).user < 10_000);
+    };
+
+    const results = await Promise.all(Array.from({ length: 30 }, () => limit.run(busy)));
+
+    expect(results.filter(({ kind }) => kind !== "done")).toEqual([]);
+  });
+
+  it("does not count time in which the work gets no CPU", async () => {
     const limit = new TimeLimit(200);
     const asleep = new Int32Array(new SharedArrayBuffer(4));
 
-    expect(limit.run(() => Atomics.wait(asleep, 0, 0, 500))).toEqual({ kind: "done", value: "timed-out" });
+    expect(await limit.run(() => Atomics.wait(asleep, 0, 0, 500))).toEqual({ kind: "done", value: "timed-out" });
   });
 
-  it("rethrows the work's exception", () => {
-    expect(() => new TimeLimit(1_000).run(() => JSON.parse("["))).toThrow(SyntaxError);
+  it("rejects with the work's exception", async () => {
+    const limit = new TimeLimit(1_000);
+    const [failed, next] = [limit.run(() => JSON.parse("[")), limit.run(() => "done")];
+
+    await expect(failed).rejects.toThrow(SyntaxError);
+    expect(await next).toEqual({ kind: "done", value: "done" });
   });
 });

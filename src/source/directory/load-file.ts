@@ -40,7 +40,7 @@ export interface LoadOptions {
 }
 
 /** Reads and parses one file. Returns undefined if the file has changed since the scan, so the caller must scan again. */
-export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | undefined {
+export async function loadFile(file: ScannedFile, options: LoadOptions): Promise<LoadedFile | undefined> {
   if (file.kind === "unreadable") return unreadable(file.path, file, undefined);
   try {
     if (file.tree !== undefined) return loadTree(file, file.tree, options.fileSystem);
@@ -50,7 +50,7 @@ export function loadFile(file: ScannedFile, options: LoadOptions): LoadedFile | 
     const { previous, isRaw = false } = options;
     if (previous?.digest === digest)
       return { ...previous, identity, realPath: file.readPath, warnings: warningsOf(file) };
-    const loaded = isRaw ? UNPARSED : options.limit.run(() => loadText(bytes, file.path, options.interner));
+    const loaded = isRaw ? UNPARSED : await options.limit.run(() => loadText(bytes, file.path, options.interner));
     if (loaded.kind === "ended") return tooSlow(file, { identity, digest, retryMs: RETRY_SLOW_MS });
     const kept = {
       realPath: file.readPath,

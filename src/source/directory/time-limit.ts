@@ -6,6 +6,12 @@ interface Runner {
   readonly context: { work: (() => void) | undefined };
 }
 
+interface Job {
+  readonly attempt: () => void;
+  /** Settles the promise: with the result of an attempt that has ended, and otherwise as `ended`. */
+  finish: () => void;
+}
+
 function newRunner(): Runner {
   const context: Runner["context"] = { work: undefined };
   createContext(context);
@@ -39,41 +45,66 @@ const MAX_GROWTH = 4;
  *
  * That timeout measures wall-clock time, so on a busy machine it can expire while the work is still below the CPU limit.
  * The work is then restarted with a longer timeout. The work must therefore be synchronous and safe to repeat.
+ *
+ * Each timeout starts a thread, which costs more than parsing a small file. So all work of one tick shares a timeout.
  */
 export class TimeLimit {
   readonly #ms: number;
   /** Created on first use, because creating a VM context takes a millisecond. */
   #runner: Runner | undefined;
+  readonly #jobs: Job[] = [];
 
   constructor(ms: number) {
     this.#ms = ms;
   }
 
-  run<T>(work: () => T): Limited<T> {
-    for (let wallMs = this.#ms * FIRST_ATTEMPT; ; ) {
-      const before = process.cpuUsage();
-      const result = this.#attempt(work, Math.ceil(wallMs));
-      if (result.kind === "done") return result;
-      const { user, system } = process.cpuUsage(before);
-      const cpuMs = (user + system) / 1000;
-      if (cpuMs >= this.#ms) return result;
-      wallMs *= Math.min(MAX_GROWTH, (FIRST_ATTEMPT * this.#ms) / cpuMs);
-    }
+  run<T>(work: () => T): Promise<Limited<T>> {
+    return new Promise((resolve, reject) => {
+      const job: Job = {
+        attempt() {
+          try {
+            const value = work();
+            job.finish = () => resolve({ kind: "done", value });
+          } catch (error) {
+            job.finish = () => reject(error);
+          }
+        },
+        finish: () => resolve({ kind: "ended" }),
+      };
+      if (this.#jobs.push(job) === 1) queueMicrotask(() => this.#runAll(this.#jobs.splice(0)));
+    });
   }
 
-  #attempt<T>(work: () => T, timeout: number): Limited<T> {
+  #runAll(jobs: readonly Job[]): void {
+    let [at, before] = [0, process.cpuUsage()];
+    const rest = (): void => {
+      for (; at < jobs.length; at++) {
+        before = process.cpuUsage();
+        jobs[at]?.attempt();
+      }
+    };
+    for (let wallMs = this.#ms * FIRST_ATTEMPT; at < jobs.length; ) {
+      const first = at;
+      if (this.#endsWithin(rest, Math.ceil(wallMs))) break;
+      const { user, system } = process.cpuUsage(before);
+      const cpuMs = (user + system) / 1000;
+      if (cpuMs >= this.#ms) at += 1;
+      wallMs =
+        at > first ? this.#ms * FIRST_ATTEMPT : wallMs * Math.min(MAX_GROWTH, (FIRST_ATTEMPT * this.#ms) / cpuMs);
+    }
+    for (const { finish } of jobs) finish();
+  }
+
+  #endsWithin(work: () => void, timeout: number): boolean {
     this.#runner ??= newRunner();
     const { script, context } = this.#runner;
-    let result: Limited<T> = { kind: "ended" };
-    context.work = () => {
-      result = { kind: "done", value: work() };
-    };
+    context.work = work;
     try {
       script.runInContext(context, { timeout });
-      return result;
+      return true;
     } catch (error) {
       if (!isTimeout(error)) throw error;
-      return result;
+      return false;
     } finally {
       context.work = undefined;
     }

@@ -1,3 +1,4 @@
+import { Limiter } from "../../async/index.ts";
 import { isKeelsonError, KeelsonError } from "../../errors/index.ts";
 import { buildProblem, contentDigest, readDocuments } from "../../manifest/index.ts";
 import { maskText } from "../../object/index.ts";
@@ -29,17 +30,23 @@ type Outcomes = Map<string, Outcome>;
 const FIRST_RETRY_MS = 2_000;
 const MAX_RETRY_MS = 5 * 60_000;
 
+interface DecryptOptions extends LoadOptions {
+  readonly sops: SopsOptions | undefined;
+  /** Shared by the files that are loaded together, so that one `sops` runs at a time. */
+  readonly turns?: Limiter;
+}
+
 /** Like `loadFile`, but the result never contains ciphertext: an encrypted file is either decrypted or unreadable. */
 export async function loadDecrypted(
   file: ScannedFile,
-  options: LoadOptions & { readonly sops: SopsOptions | undefined },
+  options: DecryptOptions,
   signal: AbortSignal,
 ): Promise<LoadedFile | undefined> {
   const outcomes: Outcomes = new Map();
   const unknown = new Map<string, Uint8Array>();
-  const { previous, isRaw, sops } = options;
+  const { previous, isRaw, sops, turns = new Limiter(1) } = options;
   const plain = { ...options, fileSystem: plainView(options.fileSystem, outcomes, unknown) };
-  const first = loadFile(file, { ...plain, previous: outcomesOf(previous) === undefined ? previous : undefined });
+  const first = await loadFile(file, { ...plain, previous: outcomesOf(previous) === undefined ? previous : undefined });
   if (first === undefined || unknown.size === 0 || file.kind !== "file") return first;
 
   const byPath = new Map<string, Outcome>();
@@ -50,12 +57,14 @@ export async function loadDecrypted(
     const digest = contentDigest(bytes);
     const known = outcomes.get(digest) ?? outcomesOf(previous)?.get(digest);
     const isFinal = known !== undefined && !isKeelsonError(known, "NoDecryptionKey");
-    const outcome = isFinal ? known : await outcomeOf({ bytes, path: file.path + path, use }, sops, signal);
+    const outcome = isFinal
+      ? known
+      : await turns.run(() => outcomeOf({ bytes, path: file.path + path, use }, sops, signal), signal);
     outcomes.set(digest, outcome);
     byPath.set(path, outcome);
   }
   unknown.clear();
-  const loaded = loadFile(file, { ...plain, previous: undefined });
+  const loaded = await loadFile(file, { ...plain, previous: undefined });
   if (loaded === undefined) return undefined;
   const lacksKey = [...outcomes.values()].some((outcome) => isKeelsonError(outcome, "NoDecryptionKey"));
   const retryMs = lacksKey ? Math.min(2 * (previous?.retryMs ?? FIRST_RETRY_MS / 2), MAX_RETRY_MS) : loaded.retryMs;
