@@ -6,7 +6,7 @@ import { type FieldPath, formatPath, isJsonObject, type ObjectRef, refKey } from
 import { statusOfAddon } from "../../operations/index.ts";
 import type { AddonDetail, DependencyNode, SourceView } from "../api/addon-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
-import { addonsOf } from "./addons.ts";
+import { type AddonsInput, addonsOf } from "./addons.ts";
 import { holdOf } from "./control.ts";
 import { heldOf } from "./overview.ts";
 import { nameOf } from "./rows.ts";
@@ -21,14 +21,14 @@ const MAX_PENDING = { objects: 100, fields: 50 } as const;
  * Builds the data for one add-on's page, without querying the cluster. Throws `NotFound` if the status has no add-on of
  * exactly this name.
  */
-export function addonDetailOf(view: AddonView, rows: readonly ObjectRowView[], name: string): AddonDetail {
-  const status = view.status();
+export function addonDetailOf(view: AddonView, input: AddonsInput, name: string): AddonDetail {
+  const { status, rows, details } = input;
   const found = status.addons?.find((each) => each.name === name);
-  const [addon] = addonsOf({ status, rows, details: view.details }, found === undefined ? [] : [found]);
+  const [addon] = addonsOf(input, found === undefined ? [] : [found]);
   if (found === undefined || addon === undefined)
     throw new KeelsonError("NotFound", `the set has no add-on "${shortText(name, 300)}"`);
   const own = statusOfAddon(status, name);
-  const { descriptor, hooks, overrides, dependencies } = view.details(name);
+  const { descriptor, hooks, overrides, dependencies } = details(name);
   const ownRows = rows.filter((row) => row.addon === name);
   const pin = own.pins?.[0] ?? own.hold ?? own.suspended;
   return {

@@ -38,14 +38,18 @@ interface Shown {
 
 function rowOf(known: Known, { state, message }: Shown): ObjectRowView {
   const { key, desired, live } = known;
-  const ref = desired?.ref ?? live?.ref;
+  const { group, kind, namespace, name } = desired?.ref ?? live?.ref ?? EMPTY_REF;
   const shownMessage = message === "" && desired !== undefined ? (live?.unready ?? "") : message;
+  // A literal that begins with a spread is several times slower to build, and each request builds one for every object.
   return {
-    ...nameOf(ref ?? EMPTY_REF),
+    group,
+    kind,
+    namespace,
+    name,
     key,
-    ...(desired === undefined ? {} : { mode: desired.mode, addon: addonOf(desired.manifest) }),
     state,
     readiness: readinessIn(known) ?? "Unknown",
+    ...(desired === undefined ? {} : { mode: desired.mode, addon: addonOf(desired.manifest) }),
     ...(shownMessage === "" ? {} : { message: shortText(shownMessage) }),
     ...desired?.origin,
   };

@@ -16,7 +16,7 @@ import type { KeptPods, WorkloadPods } from "../api/pod-types.ts";
 import type { DashboardListener, DashboardSource, Viewer } from "../api/ports.ts";
 import type { SriovStatus } from "../api/sriov-types.ts";
 import { addonDetailOf, findHook } from "./addon-detail.ts";
-import { addonsOf } from "./addons.ts";
+import { type AddonsInput, addonsOf } from "./addons.ts";
 import { type ControlView, controlOf, describePause, pauseOf } from "./control.ts";
 import { readDetail } from "./detail.ts";
 import type { DashboardHistory } from "./history.ts";
@@ -131,14 +131,13 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   addons(): readonly Addon[] {
     const view = this.#ports.view();
-    if (view === undefined) return [];
-    return addonsOf({ status: view.status(), rows: this.rows(), details: view.details });
+    return view === undefined ? [] : addonsOf(this.#addonsInput(view));
   }
 
   addon(name: string): AddonDetail {
     const view = this.#ports.view();
     if (view === undefined) throw new KeelsonError("NotFound", "the cluster has not responded yet");
-    return addonDetailOf(view, this.rows(), name);
+    return addonDetailOf(view, this.#addonsInput(view), name);
   }
 
   rows(): readonly ObjectRowView[] {
@@ -203,6 +202,11 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   diff(from: number, to: number, signal: AbortSignal, addon?: string): Promise<RevisionDiff> {
     return this.#ports.history.diff({ from, to, addon }, signal);
+  }
+
+  #addonsInput(view: AddonView): AddonsInput {
+    const status = view.status();
+    return { status, rows: this.#rowsOf(view, status), details: view.details };
   }
 
   #rowsOf(view: AddonView, status: StatusReport = view.status()): readonly ObjectRowView[] {
