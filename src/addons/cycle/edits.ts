@@ -21,6 +21,10 @@ export class Edits {
     return this.#waiting.length === 0;
   }
 
+  get size(): number {
+    return this.#waiting.length;
+  }
+
   /** See `SetView.update`. */
   add(edit: Edit["edit"]): Promise<void> {
     return new Promise((done, fail) => {

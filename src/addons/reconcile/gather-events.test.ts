@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { ManualClock } from "../../async/index.ts";
-import { gatherEvents } from "./gather-events.ts";
+import { editGatherer, gatherEvents } from "./gather-events.ts";
 
 /** An engine that is busy with this many objects, and a loop that counts its iterations. */
 function startLoop(objects: number, { isUsed = false, hasEdits = false } = {}) {
@@ -59,5 +59,39 @@ describe("the wait between two iterations", () => {
     await loop.clock.advance(20);
 
     expect(loop.iterations).toBe(1);
+  });
+});
+
+describe("the edits of a plan", () => {
+  function gathering() {
+    const made = { clock: new ManualClock(), decisions: 0 };
+    const onEdit = editGatherer(made.clock, () => {
+      made.decisions += 1;
+    });
+    return { made, onEdit };
+  }
+
+  it("get one decision, as soon as the last step has made its edit", async () => {
+    const { made, onEdit } = gathering();
+
+    for (let outstanding = 199; outstanding > 0; outstanding -= 1) {
+      onEdit(outstanding);
+      await made.clock.advance(100);
+    }
+    expect(made.decisions).toBe(0);
+    onEdit(0);
+    expect(made.decisions).toBe(1);
+
+    await made.clock.advance(1_000);
+    expect(made.decisions).toBe(1);
+  });
+
+  it("do not wait for a step that hangs or fails", async () => {
+    const { made, onEdit } = gathering();
+
+    onEdit(1);
+    await made.clock.advance(1_000);
+
+    expect(made.decisions).toBe(1);
   });
 });

@@ -29,3 +29,19 @@ export async function gatherEvents(
   while (engine.isBusy && !isUrgent() && !cycle.hasEdits && clock.monotonic() < deadline)
     await clock.sleep(TOGETHER_MS.decisions, signal);
 }
+
+/** How long a plan waits for the next of its running steps, which may also end without an edit. */
+const NEXT_EDIT_MS = 250;
+
+/**
+ * Gathers the edits of a plan's renders and checks, which end one by one. The result is called after each edit, with the
+ * number of steps that may still add one.
+ */
+export function editGatherer(clock: Clock, decide: () => void): (outstanding: number) => void {
+  let cancel: (() => void) | undefined;
+  return (outstanding) => {
+    cancel?.();
+    if (outstanding > 0) cancel = clock.after(NEXT_EDIT_MS, decide);
+    else decide();
+  };
+}

@@ -14,7 +14,7 @@ import { finishConversion, savedStateOf } from "../migration/index.ts";
 import type { StatusInput } from "../status/status.ts";
 import type { StatusReport } from "../status/status-reports.ts";
 import { CommitGate, upgradesOf } from "./commit-gate.ts";
-import { gatherEvents } from "./gather-events.ts";
+import { editGatherer, gatherEvents } from "./gather-events.ts";
 import type { Entry } from "./journal-entries.ts";
 import type { LoopOptions } from "./loop-options.ts";
 import { LoopReports } from "./loop-reports.ts";
@@ -57,6 +57,7 @@ export class AddonLoop {
       note: (entry: Entry) => this.note(entry),
       term: () => (this.#term?.signal.aborted === false ? this.#term : undefined),
     };
+    const gatherEdit = editGatherer(ports.clock, () => this.#decideSoon());
     this.parts = new SetParts(ports, options, {
       ...shared,
       ...{ mode, isBound, former },
@@ -68,7 +69,11 @@ export class AddonLoop {
         this.#wake();
       },
       onRollback: (addon, cause) => listener.onRollback?.(addon, cause),
-      onEdit: () => (this.#isRunning ? this.#wake() : this.#decideSoon()),
+      onEdit: () => {
+        const { keeper, packages, cycle } = this.parts;
+        if (this.#isRunning) this.#wake();
+        else gatherEdit(keeper.isPreview ? packages.renders.length - cycle.edits.size : 0);
+      },
       onExpiry: () =>
         void this.onControl(this.parts.cycle.control).catch((error: unknown) => this.#reports.onFailure(error)),
       onChange: (isUrgent) => {
