@@ -49,7 +49,7 @@ export async function measureGrowth(settings: Settings): Promise<readonly Sectio
   const columns = ["measurement", ...settings.growthSizes.map((count) => `${count} add-ons`)];
   const method = `Each add-on has a ConfigMap, a ServiceAccount, a Secret and a Deployment without replicas, as a plain folder or as a package of manifests. Each size is one run of the daemon on a new control plane. CPU time is counted until the daemon is idle, and the requests include those for Keelson's own objects. The edit changes one ConfigMap. What it stores is the data of every version of a Secret or ConfigMap that Keelson then writes in \`keelson-system\`.`;
   const comparison = { columns, rows: series.flatMap(rowsOf) };
-  const figures = series.flatMap(figuresOf);
+  const figures = series.flatMap((each) => [...figuresOf(each), ...editFiguresOf(each)]);
   return [{ part: "growth", title: "Growth", method, comparison, figures, tables: [], notes: [] }];
 }
 
@@ -79,6 +79,20 @@ function figuresOf(series: readonly Sample[]): readonly Figure[] {
       }),
     );
   });
+}
+
+/** One edit should cost about the same in the largest set as in the smallest. */
+function editFiguresOf(series: readonly Sample[]): readonly Figure[] {
+  const [smallest, largest] = [series[0], series.at(-1)];
+  if (smallest === undefined || largest === undefined || smallest === largest) return [];
+  const figure = (what: string, limit: number, of: (sample: Sample) => number): Figure => {
+    const name = `${smallest.count} to ${largest.count} ${largest.layout}: ${what}`;
+    return atMost(name, of(largest) / of(smallest), { limit, unit: "×", isMinor: true });
+  };
+  return [
+    figure("one edit, CPU s", 5, ({ costs }) => costs["one edit"].cpuSeconds),
+    figure("one edit stores, kB", 3, ({ stored }) => stored.secrets + stored.configmaps),
+  ];
 }
 
 async function measureLoad(fixture: Fixture, load: Load): Promise<Sample> {
