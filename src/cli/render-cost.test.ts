@@ -137,6 +137,23 @@ it.skipIf(LACKS_PROGRAMS)("imports a release with one render, and one read and d
   ]);
 });
 
+it("applies new packages without a read of each object", async () => {
+  const { root, run } = await site();
+  for (let at = 0; at < 10; at++) {
+    const files = { "keelson.yaml": descriptor({ manifests: ["a.yaml"] }, `p${at}`), "a.yaml": configMap(`new-${at}`) };
+    writeFiles(root, inFolder(`p${at}`, files));
+  }
+  const reads: string[] = [];
+  const onRequest = (message: unknown): void => {
+    const { method, url = "" } = (message as { request: IncomingMessage }).request;
+    if (method === "GET" && url.includes("/new-")) reads.push(url);
+  };
+  subscribe("http.server.request.start", onRequest);
+  onTestFinished(() => void unsubscribe("http.server.request.start", onRequest));
+
+  expect([(await run("apply", "--yes")).code, reads]).toEqual([0, []]);
+});
+
 describe.skipIf(LACKS_PROGRAMS)("a chart that generates a password", () => {
   const secret = (value: string) =>
     `---\napiVersion: v1\nkind: Secret\nmetadata: {name: a}\ndata:\n  v: {{ ${value} }}\n`;
