@@ -180,6 +180,26 @@ describe.skipIf(LACKS_PROGRAMS)("a chart that generates a password", () => {
   });
 });
 
+it.skipIf(LACKS_PROGRAMS)("checks Helm's version once for all environments", async () => {
+  const { root, run } = await site();
+  const helm = join(folderOf({ helm: `#!/bin/sh\necho "$1" >>"$0.log"\nexec ${PROGRAMS.helm} "$@"\n` }), "helm");
+  chmodSync(helm, 0o755);
+  writeFiles(root, { ...chart("a", configMap("a", "{{ .Values.v }}")), "a/chart/values.yaml": "v: none" });
+  for (const v of ["one", "two"]) {
+    const override = {
+      apiVersion: "keelson.dev/v1alpha1",
+      kind: "Addon",
+      metadata: { name: "a" },
+      spec: { values: { v } },
+    };
+    writeFiles(root, { [`_environments/${v}/a.json`]: JSON.stringify(override) });
+  }
+
+  expect(await run("lint", root, `--helm=${helm}`)).toMatchObject({ code: 0 });
+
+  expect(readFileSync(`${helm}.log`, "utf8")).toBe("version\ntemplate\ntemplate\n");
+});
+
 it("lints five environments with no more decryptions than one", async () => {
   const { root, run } = await site();
   const sops = join(folderOf({ sops: '#!/bin/sh\necho >>"$0.log"\nexit 128\n' }), "sops");

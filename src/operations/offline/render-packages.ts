@@ -77,6 +77,8 @@ interface OfflineOptions extends RenderSettings, Pick<ChartContext, "kubeVersion
   readonly isPartial: boolean;
   readonly defaultNamespace?: string | undefined;
   readonly only?: string | undefined;
+  /** Shared by the environments, because each renderer checks Helm's version. */
+  readonly renderer?: Renderer;
   /** A cache of renders, by package folder and input. */
   readonly renders?: Map<string, Promise<OfflinePackage>>;
 }
@@ -103,7 +105,8 @@ export async function loadOffline(settings: Settings, io: OfflineIo, only?: stri
  * once.
  */
 export async function loadEachOffline(settings: Settings, io: OfflineIo): Promise<readonly OfflineDirectory[]> {
-  const options = { ...offlineOptions(settings, io), renders: new Map() };
+  const own = offlineOptions(settings, io);
+  const options = { ...own, renderer: new Renderer(own), renders: new Map() };
   const loaded: OfflineDirectory[] = [];
   for await (const files of eachEnvironment(settings, io)) loaded.push(await renderOffline(files, options, io.signal));
   warnOfMissingCluster(loaded, settings, io);
@@ -181,8 +184,7 @@ async function renderOffline(
   options: OfflineOptions,
   signal: AbortSignal,
 ): Promise<OfflineDirectory> {
-  const renderer = new Renderer(options);
-  const { renders = new Map<string, Promise<OfflinePackage>>() } = options;
+  const { renderer = new Renderer(options), renders = new Map<string, Promise<OfflinePackage>>() } = options;
   const renderOnce = async (found: FoundPackage): Promise<OfflinePackage> => {
     const { name, folder } = found;
     if (options.only !== undefined && ![name, folder].includes(options.only.replace(/\/$/, "")))
