@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { CONFIG_MAPS } from "../addons/index.ts";
-import { DashboardHistory } from "../dashboard/views/history.ts";
 import { fieldOf, MASKED_ANNOTATION } from "../object/index.ts";
+import { historyOf, readHistorySet } from "../operations/index.ts";
 import {
   chartOf,
   configMap,
@@ -222,11 +222,14 @@ it("lints five environments with no more decryptions than one", async () => {
   expect(await decryptionsWith("b", "c", "d", "e")).toBe(one);
 });
 
-it("reads the manifests of a revision once for the dashboard's history", async () => {
+it("reads the manifests of a revision once for a caller that keeps the versions", async () => {
   const { root, run, client } = await site();
-  const history = new DashboardHistory({ client, set: "", revisionNamespace: "keelson-system" });
-  const versions = async () =>
-    (await history.revisions(new AbortController().signal, "a", undefined)).revisions.map(({ version }) => version);
+  const { signal } = new AbortController();
+  const query = { addon: "a", signal, versions: new Map() };
+  const versions = async () => {
+    const set = await readHistorySet({ client, set: "", revisionNamespace: "keelson-system", signal });
+    return (await historyOf(set, query)).revisions.map(({ version }) => version);
+  };
   for (const version of ["v1", "v2", "v3"]) {
     const metadata = { name: "a", labels: { "app.kubernetes.io/version": version } };
     const files = { "a.json": JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata }) };
@@ -238,9 +241,9 @@ it("reads the manifests of a revision once for the dashboard's history", async (
   }
   const requests = recordRequests();
 
-  expect(await versions()).toEqual(["v3", "v2", "v1"]);
+  expect(await versions()).toEqual(["v1", "v2", "v3"]);
   const first = requests.splice(0);
-  expect(await versions()).toEqual(["v3", "v2", "v1"]);
+  expect(await versions()).toEqual(["v1", "v2", "v3"]);
 
   const packs = (all: readonly string[]) => all.filter((each) => each.includes("keelson-objects")).length;
   expect(packs(requests)).toBeLessThan(packs(first));
