@@ -137,8 +137,22 @@ export class LoopReports {
       },
     };
     const isBusy = (): boolean => this.#parts.engine.isBusy || this.#parts.packages.isBusy;
+    const onWritten = (configMap: OwnConfigMap): void => {
+      this.#parts.store.rewritten = configMap;
+    };
     return new StatusWriter(
-      { clock, names, reverted, intervalMs, report, state: () => this.#parts.saved, isBusy, onReport, onError },
+      {
+        clock,
+        names,
+        reverted,
+        intervalMs,
+        report,
+        state: () => this.#parts.saved,
+        isBusy,
+        onReport,
+        onWritten,
+        onError,
+      },
       stored,
     );
   }

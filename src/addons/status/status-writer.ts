@@ -30,8 +30,8 @@ export interface StatusWriterOptions {
     readonly patches: () => readonly RevertedDrift[];
     readonly onError: (error: KeelsonError) => void;
   };
-  /** Called after this state was written to the ConfigMap. */
-  readonly onStored?: (state: SavedState) => void;
+  /** Called with the ConfigMap after each write. */
+  readonly onWritten?: (configMap: OwnConfigMap) => void;
   readonly onError: (error: KeelsonError) => void;
   /** Called with each computed report. */
   readonly onReport?: (report: StatusReport) => void;
@@ -149,12 +149,16 @@ export class StatusWriter {
     const content = digestOfJson(`${statusContent(now)} ${encoded}`);
     if (content !== this.#written) {
       const data = { [STATUS_KEY]: textOf(now), [STATE_KEY]: encoded };
-      await writeOwn(client, names.statusConfigMap, { data, manager: `${names.manager}-status`, signal });
+      const written = await writeOwn(client, names.statusConfigMap, {
+        data,
+        manager: `${names.manager}-status`,
+        signal,
+      });
+      this.#options.onWritten?.(written);
       this.#written = content;
       this.#urgent = `${urgentContent(now)} ${encoded}`;
       this.#writtenAt = clock.monotonic();
     }
-    this.#options.onStored?.(state);
   }
 }
 

@@ -48,6 +48,25 @@ describe("the state store", () => {
     expect(await loaded()).toEqual(edited);
   });
 
+  it("needs one write of the ConfigMap after a status, and still yields to another instance", async () => {
+    const { client, store, save } = await started(1);
+    const writeStatus = (text: string) =>
+      writeOwn(client, namesOf("").statusConfigMap, { data: { "status.json": text }, manager: "status", signal });
+    const outdated = await writeStatus("1");
+    store.rewritten = outdated;
+    const patch = vi.spyOn(client, "patch");
+
+    await save(["a"], "2");
+    expect(patch).toHaveBeenCalledTimes(1);
+    store.rewritten = outdated;
+    expect(revisionsOf(await save(["a"], "3"))).toContain(3);
+
+    store.rewritten = await writeStatus("2");
+    const other = new StateStore(client, "");
+    await other.save(withVersion((await other.load(signal)) ?? EMPTY_STATE, ["b"], "1", other.bodies), signal);
+    await expect(save(["a"], "4")).rejects.toMatchObject({ code: "Conflict" });
+  });
+
   it("writes less for 40 edits of 2,000 add-ons than half of their state, compactions included", async () => {
     const { client, store, save, loaded, listed } = await started(0);
     const create = vi.spyOn(client, "create");

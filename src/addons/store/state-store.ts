@@ -70,6 +70,8 @@ export class StateStore {
   readonly #defaultNamespace: string;
   #namespace: string;
   #known: Known | undefined;
+  /** The status ConfigMap after this process has written its other keys. Its resourceVersion spares the next update a conflict. */
+  rewritten: OwnConfigMap | undefined;
   readonly #leftovers: Leftovers = new Leftovers();
   /** False only while the last update was this store's, and has succeeded. */
   #mayHaveLeftovers = true;
@@ -346,7 +348,9 @@ export class StateStore {
   ): Promise<OwnConfigMap> {
     const write = { manager: this.#secrets.manager, signal };
     const seen = this.#requireKnown().configMap;
-    let current = seen;
+    const { rewritten } = this;
+    let current = this.isCurrent(rewritten) && sweepsOf(rewritten) === sweepsOf(seen) ? (rewritten ?? seen) : seen;
+    this.rewritten = undefined;
     for (let attempt = 1; ; attempt++) {
       current ??= await createOwn(this.#client, this.#name, write);
       const change = changeOf(current);
