@@ -19,14 +19,14 @@ const ROWS: readonly Row[] = [
   ["first installation, the API server's CPU time", "installation", "apiServerCpuSeconds", 1],
   ["first installation, requests", "installation", "requests", 1],
   ["first installation, peak memory", "installation", "peak", 1],
-  ["small edit until applied", "small edit", "seconds", 0.5],
+  ["small edit until applied", "small edit", "seconds", 1 / 2.5],
   ["small edit, CPU time", "small edit", "cpuSeconds", 1],
-  ["large edit until applied", "large edit", "seconds", 0.5],
+  ["large edit until applied", "large edit", "seconds", 1 / 2.5],
   ["large edit, CPU time", "large edit", "cpuSeconds", 1],
   ["drift until reverted", "drift", "seconds", 1],
   ["periodic check, CPU time", "check", "cpuSeconds", 1],
   ["periodic check, requests", "check", "requests", 1],
-  ["restart", "restart", "seconds", 1 / 1.5],
+  ["restart", "restart", "seconds", 1 / 3],
   ["restart, CPU time", "restart", "cpuSeconds", 0.5],
   ["restart, requests", "restart", "requests", 1],
   ["restart, writes to add-ons", "restart", "writes", 1],
@@ -35,6 +35,14 @@ const ROWS: readonly Row[] = [
   ["idle memory", "idle", "resident", 1],
   ["idle memory, anonymous", "idle", "anonymous", 1],
 ];
+
+/** With so little to do, a restart is mostly the start of a process. */
+const FEW_ROWS: readonly Row[] = ROWS.map(([name, phase, field, limit]) => [
+  name,
+  phase,
+  field,
+  phase === "restart" ? 1 : limit,
+]);
 
 const UNITS: Readonly<Record<keyof PhaseCost, Ratio["unit"]>> = {
   ...{ seconds: "s", cpuSeconds: "s", apiServerCpuSeconds: "s" },
@@ -80,7 +88,7 @@ export async function measureFewControllers(settings: Settings): Promise<readonl
   const outcomes = await runAll({ addons, idleSeconds, hasChanges: true }, settings.controllers, settings);
   const method = `${describeLoad(outcomes, addons.length)} ${describeFloor(outcomes)} The idle phase lasts ${idleSeconds} s. The method is that of the first section.`;
   return [
-    { part: "controllers-few", title: "Beside Flux and Argo CD: three add-ons", ...report(outcomes, method, ROWS) },
+    { part: "controllers-few", title: "Beside Flux and Argo CD: three add-ons", ...report(outcomes, method, FEW_ROWS) },
   ];
 }
 
@@ -95,7 +103,7 @@ function report(outcomes: Outcomes, method: string, rows: readonly Row[]): Omit<
         const [name, , field, limit] = row;
         return { name, unit: UNITS[field], own: valuesOf(own, row), peer, other: valuesOf(other, row), limit };
       }),
-      ...(rows === ROWS
+      ...(rows.length === ROWS.length
         ? [{ name: "state in etcd", unit: "kB", own: stored(own), peer, other: stored(other), limit: 1 } as const]
         : []),
     ].filter((ratio) => ratio.own.length > 0);

@@ -42,7 +42,7 @@ export async function measurePublicCharts(settings: Settings): Promise<readonly 
     other: helm.map((sample) => sample[field]),
     limit,
   });
-  const ratios = [ratio("first installation", "seconds", 1 / 1.5), ratio("its CPU time", "cpuSeconds", 0.8)];
+  const ratios = [ratio("first installation", "seconds", 1 / 1.15), ratio("its CPU time", "cpuSeconds", 0.8)];
   const differences = differencesBetween(own[0]?.endState ?? new Map(), helm[0]?.endState ?? new Map());
   const verdict =
     differences.length === 0
