@@ -42,7 +42,7 @@ describeWithControlPlane(
       return client;
     }
 
-    it("a first installation takes at most three per object, and shares its discovery", async () => {
+    it("a first installation takes one per object, and shares its discovery", async () => {
       const names = Array.from({ length: CHARTS }, (_, at) => `chart-${at}`);
       const files = Object.assign({}, ...names.map(chartFiles));
       const objects = CHARTS * OBJECTS_PER_CHART;
@@ -55,12 +55,13 @@ describeWithControlPlane(
         await daemon.stop();
       });
 
-      // Not checked: the lists and watches, which depend on the number of kinds, and the status and Events, which depend on
+      // Not checked: the other lists and the watches, which depend on the number of kinds, and the status and Events, which depend on
       // the time.
       const counts = countByKind(requests);
       const ofObjects = countByKind(requests.filter(({ name }) => /^chart-\d+-\d+$/.test(name)));
-      expect(ofObjects).toEqual({ get: expect.any(Number), patch: objects });
-      expect(ofObjects.get).toBeLessThanOrEqual(2 * objects);
+      expect(ofObjects).toEqual({ patch: objects });
+      const lists = requests.filter(({ verb, resource }) => verb === "list" && resource === "configmaps");
+      expect(lists.length).toBeLessThan(5 * CHARTS);
       expect(counts["/api"]).toBeLessThan(CHARTS);
       expect(counts["/apis"]).toBeLessThan(3 * CHARTS);
       expect(counts["/version"]).toBeLessThan(2 * CHARTS);
