@@ -16,7 +16,7 @@ const LONG_FILES = [
   "faults/answers.nightly",
   "faults/outages",
   "faults/leadership.nightly",
-  "integration/lifecycle-charts",
+  "integration/lifecycle-charts.nightly",
 ];
 
 function rank({ moduleId }: TestSpecification): number {
