@@ -22,6 +22,7 @@ export const PAGE_PARTS = [
   "overrides",
   "environment",
   "review",
+  "commands",
   "removal",
   "delivery",
   "sriov",
@@ -31,7 +32,6 @@ export const PAGE_PARTS = [
 ] as const;
 /** Benchmarks that run only if `--only` names them. Their results are printed, but not saved. */
 export const OTHER_PARTS = [
-  "commands",
   "earlier",
   "charts-daemon",
   "serving",
