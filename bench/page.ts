@@ -24,7 +24,7 @@ On a virtual machine, absolute times can differ by a factor of two between runs,
 const COMMANDS = `\`make bench\` regenerates this page; it needs Linux, Go and micromamba. \`make bench PARTS=growth,apply\` repeats only those parts,
 each in at most 40 minutes, and prints more detail. \`tools/node24 bench/bench.mjs --help\` lists the parts, including longer ones that only
 print their results: outage recovery, real nodes and larger workloads. [results.json](results.json) has further figures,
-and [PROFILES.md](PROFILES.md) explains the targets that Keelson misses.`;
+and [PROFILES.md](PROFILES.md) shows where the time goes.`;
 
 /**
  * Replaces the stored results of the benchmarks in `parts`. If `sections` has no result for one of them, its old result is
