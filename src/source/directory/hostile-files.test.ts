@@ -1,4 +1,4 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { ManifestSnapshot } from "../../manifest/index.ts";
 import { DirectorySource } from "./directory-source.ts";
 import { configMap, useSourceFixture } from "./source-fixture.case.ts";
@@ -119,9 +119,14 @@ describe("TimeLimit", () => {
 
   it("does not count the time of earlier work", async () => {
     const limit = new TimeLimit(100);
+    // The real counter includes the garbage collection after other tests.
+    let user = 0;
+    const cpuUsage = vi.spyOn(process, "cpuUsage");
+    cpuUsage.mockImplementation((before) => ({ user: user - (before?.user ?? 0), system: 0 }));
+    onTestFinished(() => cpuUsage.mockRestore());
     const busy = () => {
-      const before = process.cpuUsage();
-      while (process.cpuUsage(before).user < 10_000);
+      user += 60_000;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
     };
 
     const results = await Promise.all(Array.from({ length: 30 }, () => limit.run(busy)));
