@@ -104,7 +104,7 @@ describe("a hostile file", { timeout: 120_000 }, () => {
 
 describe("TimeLimit", () => {
   it("aborts endless work, including a regular expression, but not the work beside it", async () => {
-    const limit = new TimeLimit(20);
+    const limit = new TimeLimit(300);
     const endless = () => /^(a+)+$/.test(`${"a".repeat(60)}b`);
 
     const results = await Promise.all([() => 1, endless, () => 2, endless].map((work) => limit.run<unknown>(work)));

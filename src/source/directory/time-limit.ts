@@ -85,6 +85,7 @@ export class TimeLimit {
     };
     for (let wallMs = this.#ms * FIRST_ATTEMPT; at < jobs.length; ) {
       const first = at;
+      before = process.cpuUsage();
       if (this.#endsWithin(rest, Math.ceil(wallMs))) break;
       const { user, system } = process.cpuUsage(before);
       const cpuMs = (user + system) / 1000;
