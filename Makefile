@@ -16,7 +16,9 @@ export VERSION
 # Where vitest writes its reports, which .ci/run summarizes.
 RESULTS := test-logs/results
 # The Helm, kustomize and sops of the images come first, once they are built. tools/programs links the other programs.
-export PATH := $(shell tools/shipped-programs --where):$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/keelson/programs/bin:$(PATH)
+# With an empty SHIPPED, the tests use only those, as on a new machine.
+SHIPPED := $(shell tools/shipped-programs --where)
+export PATH := $(SHIPPED:%=%:)$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/keelson/programs/bin:$(PATH)
 REPORTERS = --reporter=default --reporter=json --outputFile=$(RESULTS)/$(1).json
 
 .PHONY: help demo demo-real test test-all test-faults test-node24 test-conformance test-crashes test-model test-skew test-soak test-images test-browser bench fuzz check control-plane control-plane-build build-program
@@ -58,7 +60,7 @@ demo-real: build-program control-plane-build ## the tour on a real control plane
 	tools/demo
 
 # Each check uses only one core, so run the checks in parallel with the tests. Print the checks' output last.
-test: build-program ## lint, types, unit tests, and end-to-end tests on the embedded API server; with ALL=1, also test-all
+test: build-program ## lint, types, unit tests, and end-to-end tests on the embedded API server
 	@mkdir -p $(RESULTS)
 	@$(MAKE) --keep-going check-format check-types check-layers check-words check-dead-code >$(RESULTS)/checks.log 2>&1 & \
 	code=0; $(MAKE) --old-file=build-program tests || code=$$?; wait $$! || code=$$?; cat $(RESULTS)/checks.log; exit $$code
@@ -260,6 +262,6 @@ check-words:
 	npm run words
 check-dead-code: node_modules/.package-lock.json
 	npm run dead-code
-tests: build-program package-programs $(if $(ALL),test-setup)
+tests: build-program package-programs
 	@mkdir -p $(RESULTS)
-	npm run $(if $(ALL),test:all -- --project unit --project embedded,test --) $(call REPORTERS,test)
+	npm run test -- $(call REPORTERS,test)

@@ -24,6 +24,7 @@ const suites = (...folders: string[]) => folders.map((folder) => `test/${folder}
 
 /** The tests without a control plane that run other programs too often for `make test`. */
 const PROGRAMS = [
+  "src/addons/render/shipped-helm.test.ts",
   "src/sriov/gotemplate/differential.test.ts",
   "test/features/*/{conversions,import-argo-sources,import-flux,kept-passwords,left-passwords,previews,review-assumptions,review-charts,rollbacks}.test.ts",
   "test/passwords/*.test.ts",

@@ -54,7 +54,7 @@ function messagesOf({ failureMessages = [] }) {
 }
 
 function countStep({ name, code, report }) {
-  const counts = name === "test" ? countReport(report) : [];
+  const counts = ["test", "test-all"].includes(name) ? countReport(report) : [];
   // If the step failed without a failed test, count one failure. This covers crashes and the checks (format, types, layers,
   // dead code), which report no test results.
   if (code !== 0 && counts.every(({ failed }) => failed === 0)) {
@@ -83,7 +83,10 @@ const steps = outcomes.map((outcome) => {
   return { name, code: Number(code), seconds: Number(seconds), report: join(folder, `${name}.json`) };
 });
 for (const step of steps) printTimes(step);
-print(`${clock(steps.reduce((total, { seconds }) => total + seconds, 0))} in total`);
+// The builds run beside `make test`.
+const secondsOf = (...names) => steps.filter(({ name }) => names.includes(name)).map(({ seconds }) => seconds);
+const overlap = Math.min(...secondsOf("test-setup", "test"));
+print(`${clock(steps.reduce((total, { seconds }) => total + seconds, -overlap))} in total`);
 
 const sum = { passed: 0, failed: 0, skipped: 0 };
 for (const count of steps.flatMap(countStep)) {

@@ -35,7 +35,7 @@ it("retries a file from a clean state, lists its failure, and counts what did no
   const { stdout, exitCodes } = summarise("e2e", `${FLAKY} it("stable", () => {}); it.skip("absent", () => {});`);
 
   expect(stdout.match(/^retried: .*/gm)).toEqual([expect.stringMatching(/flaky$/)]);
-  expect(stdout).toMatch(/1:05 make test\n.* e2e, sum of 1 files\n +\d+:\d\d a\.test\.js\n +1:10 in total\n/);
+  expect(stdout).toMatch(/1:05 make test\n.* e2e, sum of 1 files\n +\d+:\d\d a\.test\.js\n +1:05 in total\n/);
   expect(stdout).toMatch(/skipped: .*absent\n2 passed, 0 failed, 1 skipped\n$/);
   expect(exitCodes).toEqual([0, 0]);
 });

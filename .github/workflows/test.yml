@@ -32,4 +32,4 @@ jobs:
         with:
           path: ~/.cache/keelson
           key: test-${{ hashFiles('tools/**/go.sum', 'tools/programs', 'image/architectures', 'image/program-versions') }}
-      - run: make --keep-going check-workflows test ALL=1
+      - run: make --keep-going test check-workflows test-all

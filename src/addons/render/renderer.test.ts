@@ -5,7 +5,6 @@ import { createServer } from "node:http";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { KeelsonError, messageOf } from "../../base/errors/index.ts";
-import { satisfies } from "../../base/semver/index.ts";
 import { clientOfServer, startServer } from "../../commands/setup/index.ts";
 import { chartFolder } from "../source/index.ts";
 import { differences, firstExpiry, type Rendered, Renderer } from "./index.ts";
@@ -45,17 +44,6 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     });
 
     expect([valuesOf(objects), requests]).toEqual([{ a: "1" }, []]);
-  });
-
-  it("is validated by a schema that contains the documents whose addresses it names", async ({ skip }) => {
-    const version = execFileSync(PROGRAMS.helm, ["version", "--short"], { encoding: "utf8" }).trim();
-    skip(!satisfies(">=4.3.3", version), "needs the Helm of tools/shipped-programs");
-    const $id = "http://127.0.0.1:1/text.json";
-    const schema = { properties: { v: { $ref: $id } }, $defs: { text: { $id, type: "string" } } };
-    const files = { ...chartOf(configMap("a")), "chart/values.schema.json": JSON.stringify(schema) };
-
-    expect((await render({ ...CHART, values: { v: "1" } }, files)).objects).toHaveLength(1);
-    await expect(render({ ...CHART, values: { v: 1 } }, files)).rejects.toThrow("want string");
   });
 
   it("has its hooks separated from its objects, without test and rollback hooks", async () => {
