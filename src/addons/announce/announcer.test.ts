@@ -115,7 +115,7 @@ describe("a commit's status", () => {
   it("is success after ten minutes without a break, and is sent only when the state or the kind of cause changes", async () => {
     const { host, states, channel } = await statuses();
 
-    expect(await show(channel, 0, report(A))).toBe(10 * MINUTE);
+    expect(await show(channel, 0, report(A))).toBe(MINUTE);
     await show(channel, 8 * MINUTE, report(A, [{ healthy: false }]));
     await show(channel, 9 * MINUTE, report(A, [{ healthy: false }]));
     await show(channel, 10 * MINUTE, report(A));
@@ -242,7 +242,7 @@ describe("a commit's status", () => {
     expect(states()).toEqual(["b pending"]);
   });
 
-  it("starts the time again for a new commit and a new leader, and sends no success late", async () => {
+  it("starts the time again for a new commit, counts none without a leader, and sends no success late", async () => {
     const { host, make, states, channel } = await statuses();
     await show(channel, 0, report(A));
     host.status = 503;
@@ -253,6 +253,36 @@ describe("a commit's status", () => {
     await show(succeed(channel, make()), 21 * MINUTE, report(B));
 
     expect(states()).toEqual(["a pending", "b pending", "a error", "b pending"]);
+  });
+
+  it("goes on with its time under a new leader, and after an outage", async () => {
+    const { make, states, channel } = await statuses();
+    for (const now of [0, 6 * MINUTE + SECOND]) await show(channel, now, report(A));
+    const next = succeed(channel, make());
+
+    await show(next, 0, report(A, [{ healthy: false }]));
+    for (const now of [SECOND, 2 * MINUTE + SECOND]) await show(next, now, report(A));
+    await show(next, 9 * MINUTE, report(A), { unansweredAt: 1 });
+    for (const now of [10 * MINUTE, 12 * MINUTE - 1]) await show(next, now, report(A), { unansweredAt: 1 });
+    expect(states()).not.toContain("a success");
+    await show(next, 12 * MINUTE, report(A), { unansweredAt: 1 });
+
+    expect(states().at(-1)).toBe("a success");
+  });
+
+  it.each([
+    ["is ready again", report(A), []],
+    ["stays unready", report(A, [{ healthy: false }]), ["a pending"]],
+    ["has failed", report(A, [{ state: "failed" }], CRASHED), ["a failure"]],
+  ])("keeps its success through a failover, unless the set has changed: it %s", async (_, later, expected) => {
+    const { make, states, channel } = await statuses();
+    for (const now of [0, 10 * MINUTE]) await show(channel, now, report(A));
+    const next = succeed(channel, make());
+
+    await show(next, 0, report(A, [{ healthy: false }]));
+    await show(next, MINUTE, later, { isWatching: true });
+
+    expect(states()).toEqual(["a pending", "a success", ...expected]);
   });
 
   it("leaves an undelivered failure to the next leader, and reads the token again", async () => {

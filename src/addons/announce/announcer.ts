@@ -2,13 +2,10 @@
 import { Backoff, type Clock, Signal } from "../../base/async/index.ts";
 import { isAborted, isKeelsonError, messageOf } from "../../base/errors/index.ts";
 import type { ChangeLog } from "../../base/log/index.ts";
-import { refKey } from "../../kubernetes/object/index.ts";
 import type { Term } from "../../kubernetes/runtime/index.ts";
 import { withoutNames } from "../../kubernetes/secrets/index.ts";
-import { type Excuse, readExcuse } from "../health/excuses.ts";
 import { type OwnConfigMap, readOwn, writeOwn } from "../state/config-maps/own-config-map.ts";
 import { commitOf, isCommit } from "../status/condition.ts";
-import type { UnreadyReport } from "../status/status-reports.ts";
 import type { AddonView } from "../status/view.ts";
 import type { Channel, Sight } from "./channel.ts";
 import { CommitStatus, type CommitStatusOptions } from "./commit-status.ts";
@@ -32,8 +29,6 @@ export interface AnnouncerPorts {
 
 /** Computing a status iterates over all objects. So wait `factor` times as long as that took, and at least `minMs`. */
 const PAUSE = { minMs: 250, factor: 20 } as const;
-/** For how long the Pods of a workload that has not changed are not read again. */
-const EXCUSE_MS = 4_000;
 const RETRY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
 /** Why something was not delivered. */
@@ -51,8 +46,8 @@ export class Announcer {
   readonly #term: Term;
   readonly #channels: ReadonlyMap<Channel, Signal>;
   readonly #changed: Signal = new Signal();
-  /** The last read of each unready workload, by its key and resourceVersion. `at` is a monotonic time. */
-  readonly #excuses: Map<string, { readonly at: number; readonly excuse: Promise<Excuse | undefined> }> = new Map();
+  /** Fire when a channel's record may have changed. */
+  readonly #outdated: Signal[] = [];
 
   constructor(ports: AnnouncerPorts, { cluster, commitStatus, messages }: AnnounceOptions, term: Term) {
     this.#ports = ports;
@@ -102,6 +97,7 @@ export class Announcer {
       const pauseMs = Math.max(PAUSE.minMs, PAUSE.factor * (clock.monotonic() - began));
       const delays = await Promise.all([...this.#channels.keys()].map((channel) => channel.see(sight)));
       for (const [channel, due] of this.#channels) if (channel.isDue) due.notify();
+      for (const outdated of this.#outdated) outdated.notify();
       const againMs = Math.min(...delays);
       const cancel = Number.isFinite(againMs) ? clock.after(againMs, () => this.changed()) : undefined;
       try {
@@ -128,7 +124,7 @@ export class Announcer {
       unansweredAt: health?.unansweredAt,
       isWatching: view.isWatching,
       versionOf: view.versionOf,
-      excuseOf: (workload) => this.#excuseOf(workload),
+      excuseOf: (workload) => view.excuseOf(workload).catch(() => undefined),
       isAnswering: () =>
         readOwn(client, view.names.statusConfigMap, signal).then(
           () => true,
@@ -137,24 +133,10 @@ export class Announcer {
     };
   }
 
-  /** Both channels ask, and so does each change of the status. */
-  #excuseOf(workload: UnreadyReport): Promise<Excuse | undefined> {
-    const { view, clock } = this.#ports;
-    const key = refKey(workload.object);
-    const id = `${key} ${view.engine.object(key)?.live?.resourceVersion} ${workload.rolledOut}`;
-    const now = clock.monotonic();
-    for (const [each, { at }] of this.#excuses) if (now >= at + EXCUSE_MS) this.#excuses.delete(each);
-    const known = this.#excuses.get(id) ?? {
-      at: now,
-      excuse: readExcuse(workload, { ...this.#term, clock }).catch(() => undefined),
-    };
-    this.#excuses.set(id, known);
-    return known.excuse;
-  }
-
   /** Sends whatever is due, and keeps the channel's record current. Neither waits for the other. */
   async #deliver(channel: Channel, due: Signal, stored: string | undefined): Promise<void> {
     const outdated = new Signal();
+    this.#outdated.push(outdated);
     let error: string | undefined;
     let written = stored ?? null;
     const send = async (): Promise<Outcome> => {
@@ -165,7 +147,7 @@ export class Announcer {
     };
     const keep = async (): Promise<Outcome> => {
       const { record } = channel;
-      const isEmpty = record.entries.length === 0 && record.open === undefined && error === undefined;
+      const isEmpty = record.entries.length === 0 && (record.open ?? record.ready ?? error) === undefined;
       const text = isEmpty ? null : JSON.stringify({ ...record, error });
       if (text !== written && (await this.#store(channel.annotation, text))) written = text;
       return text === written ? "done" : {};

@@ -16,6 +16,14 @@ export interface CommitStatusOptions extends StatusHost {
 
 type Unsent = Pick<Status, "state" | "description">;
 
+/** For how long `keelson wait` would have passed. A commit that changes no add-on has the same generation of the files. */
+interface Ready {
+  readonly generation?: number | undefined;
+  readonly ms: number;
+  /** The monotonic time up to which that is counted. Absent while Keelson cannot see. */
+  readonly seenAt?: number;
+}
+
 /** How often to check again whether unready Pods have an excuse, and whether the API server answers. */
 const AGAIN_MS = 5_000;
 const UNANSWERED: CommitVerdict = {
@@ -23,6 +31,10 @@ const UNANSWERED: CommitVerdict = {
   cause: "unanswered",
   description: "The API server has not answered",
 };
+/** A new leader needs a moment to read the cluster. Until then, it cannot tell that a commit is ready. */
+const TAKE_OVER_MS = 60_000;
+/** The time is saved in steps of a tenth, so that the record is seldom written. */
+const SAVED = { steps: 10, minMs: 10_000 } as const;
 /** GitHub takes 1,000 statuses for a commit. After `free` of them, another cause for the same state is sent only `everyMs`. */
 const CAUSES = { free: 50, everyMs: 60 * 60_000 } as const;
 /** How many statuses of earlier commits may wait for a host that is down. */
@@ -46,13 +58,13 @@ export class CommitStatus implements Channel {
   readonly #unsent: Map<string, Unsent> = new Map();
   /** The commits that have or will get a pending status, and no result since. Each has its pipeline on GitLab. */
   readonly #open: Map<string, number | undefined> = new Map();
-  /** A new leader does not know what the host has, so its first verdict is always a change. */
+  /** A new leader does not know what the host has, so its first verdict is a change, unless that is a known `success`. */
   #last: (CommitVerdict & { readonly commit: string; readonly at: number; readonly count: number }) | undefined;
-  /**
-   * Since when `keelson wait` would pass for this generation of the files, in monotonic milliseconds. A commit that changes
-   * no add-on has the same generation.
-   */
-  #ready: { readonly since: number; readonly generation: number | undefined } | undefined;
+  #ready: Ready | undefined;
+  /** The commit whose `success` the host has accepted. */
+  #passed: string | undefined;
+  /** Set until a new leader has found the set as the last one left it. `until` is a monotonic time. */
+  #takeOver: { until?: number } | undefined;
   #unansweredAt: number | undefined;
   #ref: string | undefined;
 
@@ -63,63 +75,104 @@ export class CommitStatus implements Channel {
     this.#context = `keelson/${cluster}`;
   }
 
-  /** A `success` is never left to the next leader, which starts the time again. */
+  /** A `success` that is not sent yet is never left to the next leader, which looks at the cluster first. */
   get record(): Stored<object> {
+    const { generation, ms: readyMs = 0 } = this.#ready ?? {};
+    const countedMs = Math.min(readyMs, this.#options.stableMs);
+    const ms = countedMs - (countedMs % this.#stepMs);
     return {
       entries: [...this.#unsent].flatMap(([commit, each]) =>
         v.is(UNSENT, { commit, ...each }) ? { commit, ...each } : [],
       ),
       ...(this.#open.size > 0 && { open: [...this.#open].map(([commit, pipeline]) => ({ commit, pipeline })) }),
+      ...((ms > 0 || this.#passed !== undefined) && { ready: { generation, ms, passed: this.#passed } }),
     };
   }
 
   restore(status: OwnConfigMap | undefined): void {
-    const { entries, open = [] } = recordIn(status, this.annotation, UNSENT);
+    const { entries, open = [], ready } = recordIn(status, this.annotation, UNSENT);
+    this.#ready = ready && { generation: ready.generation, ms: ready.ms };
+    this.#passed = ready?.passed;
+    this.#takeOver = ready && {};
     for (const { commit, ...verdict } of entries) this.#unsent.set(commit, verdict);
     for (const { commit } of entries.filter(({ state }) => state === "pending")) this.#open.set(commit, undefined);
     for (const { commit, pipeline } of open) if (COMMIT_ID.test(commit)) this.#open.set(commit, pipeline);
   }
 
   async see(sight: Sight): Promise<number> {
-    const { report, commit = "", now, isWatching } = sight;
+    const { report, commit = "", now } = sight;
     const { artifact } = report;
     this.#ref = artifact && isCommit(artifact) ? /^(.+)@sha\d+:/.exec(artifact.revision ?? "")?.[1] : undefined;
     if (commit !== this.#last?.commit) this.#leave();
     if (!COMMIT_ID.test(commit)) return Infinity;
     this.#endReplaced(commit);
-    const { stableMs } = this.#options;
-    const { generation } = report;
-    const time = formatDuration(stableMs);
-    if (this.#ready?.generation !== generation) this.#ready = undefined;
     const lack = await this.#lackIn(sight, commit);
-    this.#ready = lack === undefined ? (this.#ready ?? { since: now, generation }) : undefined;
-    const restMs = (this.#ready?.since ?? Infinity) + stableMs - now;
-    const ready: CommitVerdict =
-      restMs <= 0 && !isWatching
-        ? { state: "success", cause: "", description: `In sync and ready for ${time}` }
-        : {
-            state: "pending",
-            cause: "stable",
-            description: `In sync and ready, and must stay so for at least ${time}`,
-          };
-    this.#set(commit, lack ?? ready, now);
-    const isPolling = lack === UNANSWERED || unreadyWorkloads(report) !== undefined;
-    return Math.min(restMs > 0 ? restMs : Infinity, isPolling ? AGAIN_MS : Infinity);
+    if (this.#isTakingOver(sight, lack)) return AGAIN_MS;
+    const isOther = this.#ready?.generation !== report.generation;
+    if (isOther || (lack !== undefined && lack !== UNANSWERED)) this.#ready = undefined;
+    this.#ready = this.#countedUpTo(sight, lack);
+    const verdict = lack ?? (await this.#verdictOnReady(sight, commit));
+    this.#set(commit, verdict, now);
+    const { ms = 0 } = this.#ready ?? {};
+    const restMs = lack === undefined ? this.#options.stableMs - ms : 0;
+    const isPolling = verdict === UNANSWERED || unreadyWorkloads(report) !== undefined;
+    return Math.min(
+      restMs > 0 ? Math.min(restMs, this.#stepMs - (ms % this.#stepMs)) : Infinity,
+      isPolling ? AGAIN_MS : Infinity,
+    );
+  }
+
+  async #verdictOnReady({ isWatching, isAnswering }: Sight, commit: string): Promise<CommitVerdict> {
+    const { stableMs } = this.#options;
+    const time = formatDuration(stableMs);
+    const success = { state: "success", cause: "", description: `In sync and ready for ${time}` } as const;
+    if (this.#hasPassed(commit)) return success;
+    if ((this.#ready?.ms ?? 0) < stableMs || isWatching)
+      return {
+        state: "pending",
+        cause: "stable",
+        description: `In sync and ready, and must stay so for at least ${time}`,
+      };
+    // The status in memory is as old as the API server's last answer, so ask the server before a success.
+    return (await isAnswering()) ? success : UNANSWERED;
+  }
+
+  get #stepMs(): number {
+    return Math.max(SAVED.minMs, this.#options.stableMs / SAVED.steps);
+  }
+
+  #hasPassed(commit: string): boolean {
+    return this.#passed === commit || (this.#last?.commit === commit && this.#last.state === "success");
+  }
+
+  /** Whether a commit may only seem to be pending, because this leader is new. A failover takes nothing back. */
+  #isTakingOver({ now, commit, report }: Sight, lack: CommitVerdict | undefined): boolean {
+    const isSame = this.#passed === undefined ? this.#ready?.generation === report.generation : this.#passed === commit;
+    if (this.#takeOver === undefined) return false;
+    this.#takeOver.until ??= now + TAKE_OVER_MS;
+    if (!isSame || lack?.state !== "pending" || now >= this.#takeOver.until) this.#takeOver = undefined;
+    return this.#takeOver !== undefined;
+  }
+
+  /** The time stops while the API server does not answer, and then goes on. */
+  #countedUpTo({ now, report: { generation } }: Sight, lack: CommitVerdict | undefined): Ready | undefined {
+    const { ms = 0, seenAt = now } = this.#ready ?? {};
+    if (lack === undefined) return { generation, ms: ms + now - seenAt, seenAt: now };
+    return this.#ready && { generation, ms };
   }
 
   /** Why `keelson wait --commit` would not pass now, or would not have passed since the last call. */
   async #lackIn(sight: Sight, commit: string): Promise<CommitVerdict | undefined> {
-    const { report, now, unansweredAt } = sight;
-    const wasUnanswered = this.#ready !== undefined && unansweredAt !== this.#unansweredAt;
+    const { report, unansweredAt } = sight;
+    const wasUnanswered = this.#ready?.seenAt !== undefined && unansweredAt !== this.#unansweredAt;
     this.#unansweredAt = unansweredAt;
     const lack = lackOfCommit(report, commit);
     if (lack !== undefined) return lack;
     const excuses = await Promise.all(unreadyWorkloads(report)?.map(sight.excuseOf) ?? []);
     if (excuses.includes(undefined)) return waiting(report);
-    if (this.#last?.state === "success") return undefined;
-    // The status in memory is as old as the API server's last answer, so ask the server before a success.
-    const isDue = (this.#ready?.since ?? now) + this.#options.stableMs <= now && !sight.isWatching;
-    return wasUnanswered || (isDue && !(await sight.isAnswering())) ? UNANSWERED : undefined;
+    if (this.#hasPassed(commit)) return undefined;
+    const isStopped = this.#ready !== undefined && this.#ready.seenAt === undefined;
+    return wasUnanswered || (isStopped && !(await sight.isAnswering())) ? UNANSWERED : undefined;
   }
 
   get isDue(): boolean {
@@ -143,6 +196,7 @@ export class CommitStatus implements Channel {
   /** The verdict may have changed during the request. A result stays, even if its commit was replaced meanwhile. */
   #noteSent(commit: string, sent: Unsent, pipeline: number | undefined): void {
     const next = this.#unsent.get(commit);
+    if (sent.state === "success" && next === sent) this.#passed = commit;
     if (next === sent || (next?.state === "replaced" && sent.state !== "pending")) this.#unsent.delete(commit);
     if (sent.state === "pending" || this.#unsent.get(commit)?.state === "pending") this.#open.set(commit, pipeline);
     else this.#open.delete(commit);
@@ -168,6 +222,8 @@ export class CommitStatus implements Channel {
     const isNews = this.#last?.cause !== cause && (count < CAUSES.free || now >= at + CAUSES.everyMs);
     if (state === verdict.state && !isNews) return;
     this.#last = { ...verdict, cause, commit, at: now, count: count + 1 };
+    if (verdict.state === "success" && this.#passed === commit) return;
+    this.#passed = undefined;
     this.#unsent.delete(commit);
     this.#unsent.set(commit, { ...verdict, description: this.#published(verdict.description) });
     if (verdict.state === "pending") this.#open.set(commit, this.#open.get(commit));

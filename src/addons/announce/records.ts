@@ -10,6 +10,10 @@ export interface Stored<Entry> {
   readonly entries: readonly Entry[];
   /** The commits whose status is pending, each with its pipeline on GitLab. */
   readonly open?: readonly { readonly commit: string; readonly pipeline?: number | undefined }[] | undefined;
+  /** For how long a generation of the files has been ready, and the commit if it has got its `success`. */
+  readonly ready?:
+    | { readonly generation?: number | undefined; readonly ms: number; readonly passed?: string | undefined }
+    | undefined;
   /** Why the last request has failed, until one succeeds. */
   readonly error?: string | undefined;
 }
@@ -30,6 +34,9 @@ export function recordIn<Entry>(
     v.object({
       entries: v.array(entry),
       open: v.optional(v.array(v.object({ commit: v.string(), pipeline: v.optional(v.number()) }))),
+      ready: v.optional(
+        v.object({ generation: v.optional(v.number()), ms: v.number(), passed: v.optional(v.string()) }),
+      ),
       error: v.optional(v.string()),
     }),
   );
