@@ -27,6 +27,8 @@ import { listedForWebhooks } from "./webhook-permissions.ts";
 
 const PODS = { group: "", resource: "pods" };
 const NODES = { group: "", resource: "nodes" };
+/** Without `watch`, Keelson lists on a timer. */
+const FOLLOW = ["list", "watch"];
 const RBAC = "rbac.authorization.k8s.io";
 /** Namespace of Events about cluster-scoped objects. */
 const EVENTS_NAMESPACE = "default";
@@ -97,7 +99,7 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
 }
 
 /**
- * The verdict on a version lists Pods, their nodes and the Jobs of CronJobs. Automatic rollback also reads Pod logs. Deleting a
+ * The verdict on a version reads Pods, their nodes and the Jobs of CronJobs. Automatic rollback also reads Pod logs. Deleting a
  * StatefulSet's stuck Pods needs `delete` on Pods.
  */
 function podPermissions(
@@ -109,17 +111,21 @@ function podPermissions(
     const listing = (group: string, resource: string): readonly Permission[] =>
       permissionsTo({ group, resource }, at, ["list"]);
     if (groupKindKey(ref) === "CronJob.batch") return [...listing("batch", "jobs"), ...listing("", "pods")];
+    if (groupKindKey(ref) === "Service") return listing("", "pods");
     if (workloadResource(ref) === undefined) return [];
     return [
-      ...permissionsTo(PODS, at, ref.kind === "StatefulSet" && mode === "Reconcile" ? ["list", "delete"] : ["list"]),
-      ...permissionsTo(NODES, "", ["list"]),
+      ...permissionsTo(PODS, at, ref.kind === "StatefulSet" && mode === "Reconcile" ? [...FOLLOW, "delete"] : FOLLOW),
+      ...permissionsTo(NODES, "", ref.kind === "DaemonSet" ? FOLLOW : ["list"]),
       ...(ref.kind === "DaemonSet" ? listing("apps", "controllerrevisions") : []),
       ...(rollsBack === true && revisionNamespace !== undefined ? logPermissions(set, at) : []),
     ];
   });
 }
 
-/** A trial also lists Keelson's own Pods, to avoid their nodes, and keeps the log of a Pod that it rolls back. */
+/**
+ * A trial also lists Keelson's own Pods, to avoid their nodes and to find their image, which its test of traffic runs. It keeps the
+ * log of a Pod that it rolls back.
+ */
 function trialPermissions(
   { tried = [], set }: PermissionsInput,
   place: (namespace: string) => string,
@@ -128,7 +134,9 @@ function trialPermissions(
     ...TRIAL_PERMISSIONS.flatMap((each) =>
       permissionsTo(each, each.isClusterWide ? "" : place(ref.namespace), each.verbs),
     ),
-    ...permissionsTo(PODS, SYSTEM_NAMESPACE, ["list"]),
+    ...permissionsTo(PODS, SYSTEM_NAMESPACE, ["list", "create", "delete"]),
+    ...permissionsTo({ group: "", resource: "services" }, SYSTEM_NAMESPACE, ["create", "delete"]),
+    ...permissionsTo(PODS, "kube-system", ["list"]),
     ...logPermissions(set, place(ref.namespace)),
   ]);
 }
@@ -204,7 +212,11 @@ function rollbackPermissions({ rollsBack, desired }: PermissionsInput): readonly
     { group: "apps", resource: "daemonsets" },
     { group: "apps", resource: "controllerrevisions" },
   ];
-  return [NODES, ...(hasOperator ? ofOperands : [])].flatMap((resource) => permissionsTo(resource, "", ["list"]));
+  const followed = hasOperator ? [NODES, PODS] : [];
+  return [
+    ...[NODES, ...(hasOperator ? ofOperands : [])].flatMap((resource) => permissionsTo(resource, "", ["list"])),
+    ...followed.flatMap((resource) => permissionsTo(resource, "", FOLLOW)),
+  ];
 }
 
 async function chartPermissions(
