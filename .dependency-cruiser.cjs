@@ -164,6 +164,7 @@ const ADDON = [
   "desired/overrides",
   "desired",
   "situation",
+  ...inside("health", "judge", "readers", "actions"),
   "health",
   ...inside("tasks", "check", "steps", "take-over", "hooks", "packages"),
   "tasks",
@@ -201,6 +202,13 @@ module.exports = {
     ...indexRules,
     ...engineRules,
     ...addonRules,
+    {
+      name: "pure-judge",
+      severity: "error",
+      comment: "The judge gets the cluster and the time as facts.",
+      from: { path: "^src/addons/health/judge/", pathNot: TESTS },
+      to: { path: "^src/(engine|base/(log|metrics)|kubernetes/(client|runtime|webhooks)|addons/state/(index|store))" },
+    },
     {
       name: "cli-without-dashboard",
       severity: "error",

@@ -80,7 +80,8 @@ function historyWith(draft: Draft, addon: Addon, activation: Activation): readon
   if (!joinsRevision(draft, last, restores))
     draft.set({ revision: draft.state.revision + 1, revisedIn: draft.state.generation });
   const { revision } = draft.state;
-  const hasFailed = last !== undefined && draft.situation.cluster.hasFailed?.(name, last.revision) === true;
+  const hasFailed =
+    last !== undefined && draft.situation.cluster.rulingOn(name, last.revision).failsSince !== undefined;
   return [
     ...earlier,
     ...(last === undefined ? [] : [{ ...last, until: revision, ...(hasFailed && { wasHealthy: false }) }]),

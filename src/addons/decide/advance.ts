@@ -118,7 +118,7 @@ function notePruneAllowed(draft: Draft, { name, addon }: Named): void {
 function noteHealthy(draft: Draft, { name, addon }: Named): void {
   const entry = addon.history.at(-1);
   if (entry === undefined) return;
-  const health = draft.situation.cluster.healthOf(name, entry.revision);
+  const { health, failsSince = Infinity } = draft.situation.cluster.rulingOn(name, entry.revision);
   if (health === "lapsed") forgetHealth(draft, { name, addon });
   else if (entry.wasHealthy === true && health === "revoked")
     replaceActive(draft, name, { ...entry, wasHealthy: false });
@@ -131,10 +131,7 @@ function noteHealthy(draft: Draft, { name, addon }: Named): void {
   } else {
     // An earlier version may have been replaced before its Pod template failed. It stays the target if there is no other.
     const earlier = addon.history.slice(0, -1);
-    const { cluster } = draft.situation;
-    const failed = earlier.filter(
-      ({ wasHealthy, revision }) => wasHealthy !== false && cluster.hasFailed?.(name, revision) === true,
-    );
+    const failed = earlier.filter(({ wasHealthy, revision }) => wasHealthy !== false && revision >= failsSince);
     const targets = earlier.filter(({ wasHealthy }) => wasHealthy);
     if (failed.length > 0 && (targets.length === 0 || targets.some((each) => !failed.includes(each))))
       draft.editAddon(name, ({ history }) => ({

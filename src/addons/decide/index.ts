@@ -56,6 +56,7 @@ export type {
   Outcome,
   Rejection,
   Requests,
+  Ruling,
   Situation,
   TrialOutlook,
 } from "./situation.ts";
@@ -88,11 +89,13 @@ export {
   type TrialPlace,
   UNMANAGED,
   type Version,
+  WAYS,
+  type Way,
 } from "./state.ts";
 export { mayDisplace } from "./succession.ts";
 export { Survey } from "./survey.ts";
 export { type Task, tasksOf } from "./tasks.ts";
-export { originOfTrial, restoredAt, runningTrials, stagedMembers, trialDigestOf } from "./trial.ts";
+export { originOfTrial, restoredAt, runningTrials, stagedMembers, trialDigestOf, UNKNOWN_TEMPLATE } from "./trial.ts";
 export { awaitedDeleteHooks } from "./uninstall.ts";
 export { goneBack, unsavedMembers } from "./unsaved.ts";
 export {

@@ -9,7 +9,6 @@ import {
   type AddonName,
   activeOf,
   type Entry,
-  type Failure,
   isInstalled,
   type Member,
   type ObjectKey,
@@ -136,27 +135,24 @@ export function fallbackFor({ history }: Addon, keys: readonly ObjectKey[]): Ent
   return entries.findLast(({ wasApplied }) => wasApplied) ?? entries.at(-1);
 }
 
-/** Why the active version has deleted an object in vain. A version that a rollback has activated stays. */
-function successorFailure({ cluster }: Situation, { name, addon }: Named): Failure | undefined {
-  const active = addon.history.at(-1);
-  if (addon.displaced === undefined || active === undefined || active.restores !== undefined) return undefined;
-  return cluster.successorFailureOf?.(name, active.revision);
+/** The entry that undoes the failed active version. A version that a rollback has activated stays. */
+function returnOf(subject: Named, to: "healthy" | "displaced"): Entry | undefined {
+  const { history, displaced = [] } = subject.addon;
+  if (activeOf(subject.addon).isStaged === true) return originOfTrial(history);
+  if (to === "healthy") return fallbackOf(subject);
+  return history.at(-1)?.restores === undefined ? fallbackFor(subject.addon, displaced) : undefined;
 }
 
 /** If the active version has failed, rejects its content and activates the last healthy one, or the one that it displaced. */
 export function rollBackFailed(draft: Draft, subject: Named): void {
   const { situation, state } = draft;
   const active = subject.addon.history.at(-1);
-  const isStaged = active?.version.isStaged === true;
-  const ofTrial = isStaged ? situation.cluster.trialFailureOf?.(subject.name) : undefined;
-  const rejection = ofTrial ?? successorFailure(situation, subject);
-  const usual =
-    rejection === undefined ? fallbackOf(subject) : fallbackFor(subject.addon, subject.addon.displaced ?? []);
-  const fallback = isStaged ? originOfTrial(subject.addon.history) : usual;
-  if (active === undefined || fallback?.until === undefined || isLeftToUser(situation, subject)) return;
+  const rollback = active && situation.cluster.rulingOn(subject.name, active.revision).rollback;
+  if (active === undefined || rollback === undefined || isLeftToUser(situation, subject)) return;
+  const fallback = returnOf(subject, rollback.to);
+  if (fallback?.until === undefined) return;
   const target = fallback.until - 1;
-  const hasFailed = rejection !== undefined || situation.cluster.healthOf(subject.name, active.revision) === "failed";
-  if (!hasFailed || isRefused(situation, fallback, target)) return;
+  if (isRefused(situation, fallback, target)) return;
   const version = restoredVersion(situation, { ...subject, version: fallback.version, cause: "automatic" });
   const activation = activationOf(situation, { ...subject, version, cause: "automatic" }, target);
   if (activation === undefined) return;
@@ -164,7 +160,7 @@ export function rollBackFailed(draft: Draft, subject: Named): void {
   if (active.version.content !== version.content)
     draft.set({ rejected: [...state.rejected, active.version.content].slice(-REJECTED_PER_ADDON * state.addons.size) });
   draft.editAddon(subject.name, ({ history }) => ({ history: history.with(-1, { ...active, wasHealthy: false }) }));
-  activate(draft, { ...activation, automatic: rejection ?? situation.cluster.failureOf?.(subject.name) });
+  activate(draft, { ...activation, automatic: rollback.failure });
 }
 
 /** A version that a user has resumed is not rolled back again. */

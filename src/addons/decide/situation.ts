@@ -43,7 +43,7 @@ export interface Situation {
    * The manifest with `OnDelete` of a DaemonSet that asks for a trial, and whose Pod template is not the one that the nodes
    * run. Default: no trial begins or ends.
    */
-  readonly stagedOf?: (addon: Addon, member: Member, running: Member) => Member | undefined;
+  readonly stagedOf?: (addon: Addon, member: Member, running: Member | undefined) => Member | undefined;
   /** Whether two add-ons declare an object alike, although the digests differ. Default: never. */
   readonly areAlike?: (a: Member, b: Member) => boolean;
   /** Whether the first of two manifests of a claim requests less storage. Default: never. */
@@ -131,12 +131,10 @@ export interface ClusterView {
   blockedBy(key: ObjectKey): readonly ObjectKey[];
   /** The objects that a webhook denies because this one exists, such as an Ingress with the same host. Default: none. */
   deniedBeside?(key: ObjectKey): readonly ObjectKey[];
-  /** Set if a successor is still rejected a minute after the deletion of an object in `Addon.displaced`. Default: never. */
-  successorFailureOf?(name: AddonName, revision: number): Failure | undefined;
   /** Whether a DaemonSet's trial can begin. Default: it can. */
   trialOutlookOf?(key: ObjectKey): TrialOutlook;
-  /** Set if a trial of the active version has failed, and nothing speaks against a rollback. Default: never. */
-  trialFailureOf?(name: AddonName): Failure | undefined;
+  /** Whether a DaemonSet that the state does not have is in the middle of a trial. True until that is known. Default: no. */
+  mayBeOnTrial?(key: ObjectKey): boolean;
   /** What the prune rules about the cluster last found for an object of a removed package. */
   outcomeOf(key: ObjectKey): Outcome;
   /** The mark on an object that was last written while the state could not be stored: see `unsavedMembers`. */
@@ -145,20 +143,26 @@ export interface ClusterView {
   labelledAs(name: AddonName): Iterable<ObjectKey>;
   /** The hook Job of each add-on, also of an add-on that the state does not know. */
   readonly jobs: ReadonlyMap<AddonName, HookJob>;
-  /**
-   * The verdict of the timers and Pod rules on the version that became active in this revision.
-   * - `revoked`: it was healthy, but has broken soon afterwards.
-   * - `lapsed`: no earlier version is worth returning to any more.
-   */
-  healthOf(name: AddonName, revision: number): "healthy" | "failed" | "revoked" | "lapsed" | "unknown";
-  /** Whether the version that became active in this revision has a Pod template that now crashes, or has left its nodes. Default: no. */
-  hasFailed?(name: AddonName, revision: number): boolean;
-  /** Why the version of this revision has failed. */
-  failureOf?(name: AddonName): Failure | undefined;
+  /** What the judge has found about the version that became active in this revision. */
+  rulingOn(name: AddonName, revision: number): Ruling;
   /** What this leader has found with the dry runs of a check. Undefined until the leader has made the dry runs. */
   checkResultOf(check: Check): CheckResult | undefined;
   /** The digest of the served APIs. */
   readonly apis: Digest;
+}
+
+/** The judge's answer about an add-on's active version. */
+export interface Ruling {
+  /**
+   * - `healthy`: it has been ready for long enough.
+   * - `revoked`: it was healthy, but has broken a network since.
+   * - `lapsed`: no earlier version is worth returning to any more.
+   */
+  readonly health: "healthy" | "revoked" | "lapsed" | "unknown";
+  /** The first revision with the change that has made it fail. */
+  readonly failsSince?: number | undefined;
+  /** Set if it must be rolled back. `displaced`: to the version with the objects that it has deleted in vain. */
+  readonly rollback?: { readonly failure: Failure; readonly to: "healthy" | "displaced" } | undefined;
 }
 
 /** `needless`: it has fewer than two ready Pods, or the change rescues the network. `unknown`: the answer is about to come. */

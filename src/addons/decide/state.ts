@@ -143,6 +143,8 @@ export interface Trial {
           readonly from: number;
           readonly pausedAt?: number | undefined;
           readonly tests?: number;
+          /** Set while a test has had no clear result: since when, and when and why it last had none. */
+          readonly unclear?: { readonly since: number; readonly at: number; readonly why: string } | undefined;
         };
       }
     | undefined;
@@ -150,13 +152,22 @@ export interface Trial {
   readonly failure?: Failure;
 }
 
+/** How a test Pod reaches another one: by its address, through a Service, and by that Service's name. */
+export const WAYS = ["address", "service", "name"] as const;
+export type Way = (typeof WAYS)[number];
+
 /** The node of a trial. */
 export interface TrialPlace {
   readonly node: string;
   /** It was cordoned when it was chosen, so that does not mean that it is being drained. */
   readonly wasCordoned?: true;
-  /** A new Pod got an address there before the replacement. */
+  /** An earlier version has left it without a network. */
+  readonly wasBroken?: true;
+  /** A new Pod got an address before the replacement. */
   readonly hadNetwork?: true;
+  /** The ways by which it reached a Pod on another node then. Without them, `noTraffic` says why. */
+  readonly ways?: readonly Way[];
+  readonly noTraffic?: string;
   /** Why the network is not tested. */
   readonly untested?: string | undefined;
 }

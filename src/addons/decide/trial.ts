@@ -1,5 +1,5 @@
 // One node first. A version that gives a DaemonSet another Pod template becomes active with the strategy `OnDelete`, and gets
-// its declared strategy once the trial has passed. `health/trials.ts` runs the trial.
+// its declared strategy once the trial has passed. `health/judge/trial.ts` has its rules.
 import { type Digest, digestOf } from "../../kubernetes/object/index.ts";
 import { manifestsOf } from "./manifests.ts";
 import type { Claim } from "./ownership.ts";
@@ -16,19 +16,49 @@ import {
   type Version,
 } from "./state.ts";
 
+/** Stands for `Member.stagedFrom` if the template that the other nodes run is not known. */
+export const UNKNOWN_TEMPLATE = "unknown";
+
 /** The manifests with `OnDelete` of the DaemonSets whose template in this version needs a trial. */
 export function stagedMembers(situation: Situation, { addon, version }: Claim): ReadonlyMap<ObjectKey, Member> {
-  const staged = new Map<ObjectKey, Member>();
-  for (const [key, member] of version.manifests.members) {
-    const running = member.role === "workload" ? situation.state.inventory.get(key)?.member : undefined;
-    if (running === undefined || (running.digest === member.digest && !isOnTrial(running))) continue;
-    const { isUnread, error } = member;
-    const own = staysOnTrial(situation, [member, running])
-      ? { ...running, isUnread, error }
-      : situation.stagedOf?.(addon, member, running);
-    if (own !== undefined && (isOnTrial(running) || needsTrial(situation, key))) staged.set(key, own);
+  if (isRevert(addon, version)) return new Map();
+  return new Map(
+    [...version.manifests.members].flatMap(([key, member]) => {
+      const staged = member.role === "workload" ? stagedMember(situation, addon, [key, member]) : undefined;
+      return staged === undefined ? [] : [[key, staged] as const];
+    }),
+  );
+}
+
+function stagedMember(
+  situation: Situation,
+  addon: Addon,
+  [key, member]: readonly [ObjectKey, Member],
+): Member | undefined {
+  const running = situation.state.inventory.get(key)?.member;
+  if (running === undefined) {
+    const own = situation.stagedOf?.(addon, member, undefined);
+    return own !== undefined && situation.cluster.mayBeOnTrial?.(key) === true ? own : undefined;
   }
-  return staged;
+  if (running.digest === member.digest && !isOnTrial(running)) return undefined;
+  const { isUnread, error } = member;
+  const own = staysOnTrial(situation, [member, running])
+    ? { ...running, isUnread, error }
+    : situation.stagedOf?.(addon, member, running);
+  return own !== undefined && (isOnTrial(running) || needsTrial(situation, key)) ? own : undefined;
+}
+
+/** Whether a version is the one that has passed before the running one. One that was undone since then has not passed. */
+function isRevert(addon: Addon, version: Version): boolean {
+  const ran = addon.history.filter((entry) => entry.version.isStaged !== true && isInstalled(entry.version));
+  const earlier = ran.slice(0, -1);
+  const passed =
+    earlier.findLast(({ wasHealthy }) => wasHealthy) ??
+    earlier.findLast(({ wasApplied, wasHealthy }) => wasApplied && wasHealthy !== false);
+  if (passed?.version.content !== version.content || continuesTrial(addon, version)) return false;
+  const older = new Set(ran.slice(0, ran.indexOf(passed)).map((entry) => entry.version.content));
+  const later = ran.slice(ran.indexOf(passed) + 1);
+  return !later.some((entry) => entry.restores !== undefined || older.has(entry.version.content));
 }
 
 function isOnTrial({ stagedFrom }: Member): boolean {

@@ -149,12 +149,12 @@ export interface UpgradeReport {
   readonly suspended?: string;
 }
 
-/** One reason why a version has failed (`crash`, `no-nodes`, `deadline` and `trial-failed`), or is unproven. */
+/** One reason why a version has failed (`crash`, `no-nodes`, `no-pods`, `deadline` and `trial-failed`), or is unproven. */
 export type VersionFinding = { readonly object: ObjectRef } & (
   | { readonly kind: "crash"; readonly message: string }
-  | { readonly kind: "no-nodes" | "deadline" | "template" | "no-status" }
+  | { readonly kind: "no-nodes" | "no-pods" | "deadline" | "template" | "no-status" }
   | { readonly kind: "config"; readonly config: ObjectRef; readonly isRemoved?: true }
-  | { readonly kind: "lost-node"; readonly nodes: readonly string[] }
+  | { readonly kind: "lost-node" | "new-nodes"; readonly nodes: readonly string[] }
   | { readonly kind: "cron-job"; readonly job: string; readonly hasFailed: boolean }
   | {
       readonly kind: "trial";
@@ -164,6 +164,8 @@ export type VersionFinding = { readonly object: ObjectRef } & (
       readonly doing: string;
       /** Why the node's network is not tested. */
       readonly untested?: string | undefined;
+      /** Why the test only asks for an address. */
+      readonly noTraffic?: string | undefined;
     }
   /** `refusal` says why the version is not rolled back. */
   | {

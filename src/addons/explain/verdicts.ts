@@ -37,6 +37,12 @@ export function explainFinding(finding: VersionFinding): FindingWords {
         detail: "the upgrade has changed its node selector, affinity or tolerations",
         remedy: `Correct that, or label a node. If no Pod is meant to run, set the annotation ${READY_WHEN_ANNOTATION}: create.`,
       };
+    case "no-pods":
+      return {
+        title: `${name} no longer selects any Pod`,
+        detail: "the upgrade has changed its selector, or the labels of its Pods",
+        remedy: `Correct that. If it is meant to have no Pod, set the annotation ${READY_WHEN_ANNOTATION}: create.`,
+      };
     case "deadline":
       return {
         title: `The rollout of ${name} has passed its deadline`,
@@ -61,10 +67,16 @@ export function explainFinding(finding: VersionFinding): FindingWords {
         detail: listSome(finding.nodes, 3),
         remedy: `Bring the node back, or delete it if it is gone for good. ${unproven}`,
       };
+    case "new-nodes":
+      return {
+        title: `The Pods of ${name} do not become ready on new nodes`,
+        detail: `${listSome(finding.nodes, 3)} have joined or rebooted since the upgrade. Either the version or those nodes are the cause`,
+        remedy: `Repair or delete those nodes, or roll back. ${unproven}`,
+      };
     case "cron-job":
       return {
         title: `Job ${finding.job} of ${name} ${finding.hasFailed ? "has failed" : "cannot start"}`,
-        detail: "no Job of its new template has succeeded",
+        detail: "no Job with its new template or configuration has succeeded",
         remedy: `Fix the cause, and wait for the next run. ${unproven} To run it now: ${kubectl(object, "create", "job", `${finding.job.slice(-55).replace(/^[.-]+/, "")}-again`, `--from=cronjob/${object.name}`)}`,
       };
     case "no-status":
@@ -73,12 +85,18 @@ export function explainFinding(finding: VersionFinding): FindingWords {
         detail: "its operator may not run, or may not watch it",
         remedy: `Check the operator, or set the annotation ${READY_WHEN_ANNOTATION}: create. ${unproven}`,
       };
-    case "trial":
+    case "trial": {
+      const { node, leftMs, doing, untested, noTraffic } = finding;
+      const lack =
+        untested === undefined
+          ? noTraffic && `No traffic was tested: ${noTraffic}`
+          : `The network was not tested: ${untested}`;
       return {
-        title: `${name} is on trial on ${finding.node === undefined ? "one node" : `node ${finding.node}`}, ${formatDuration(finding.leftMs || 1_000)} left`,
-        detail: `${finding.doing}${finding.untested === undefined ? "" : `. The network was not tested: ${finding.untested}`}`,
+        title: `${name} is on trial on ${node === undefined ? "one node" : `node ${node}`}, ${formatDuration(leftMs || 1_000)} left${lack ? "; no traffic was tested" : ""}`,
+        detail: lack ? `${doing}. ${lack}` : doing,
         remedy: "The other nodes get the new Pod once the trial has passed.",
       };
+    }
     case "trial-failed":
       return {
         title: `The trial of ${name} ${finding.node === undefined ? "" : `on node ${finding.node} `}has failed`,

@@ -1,83 +1,83 @@
 import type { DesiredSet } from "../../engine/index.ts";
-import { describeRef } from "../../kubernetes/object/index.ts";
+import { describeRef, refKey } from "../../kubernetes/object/index.ts";
 import type { Term } from "../../kubernetes/runtime/index.ts";
-import type { Dependent, Failure, State, TrialOutlook } from "../decide/index.ts";
-import type { DependencyReport, UpgradeReport, VerdictReport } from "../explain/index.ts";
+import type { Dependent, Ruling, State, TrialOutlook } from "../decide/index.ts";
+import type { DependencyReport, UnreadyReport, UpgradeReport, VerdictReport } from "../explain/index.ts";
 import type { SavedHealth } from "../state/config-maps/saved-health.ts";
-import { type AddonWarning, type DesiredRow, isDesired, rowsByAddon, type Unready, unreadyIn } from "./addon-rows.ts";
-import { AutomaticRollback, type HealthVerdict } from "./automatic-rollback.ts";
-import { Dependencies } from "./dependencies.ts";
-import { FailedRollbacks } from "./failed-rollbacks.ts";
-import type { FailureKeeper } from "./failure-keeper.ts";
-import { NetworkWatch } from "./network-watch.ts";
-import { mayOnlyLackNodes, PodReader } from "./pod-reader.ts";
-import { PodTemplates } from "./pod-templates.ts";
-import type { HealthPorts } from "./ports.ts";
-import { ResourceRules } from "./resource-rules.ts";
-import { StuckPods } from "./stuck-pods.ts";
-import { Successors } from "./successors.ts";
-import { Trials } from "./trials.ts";
-import { UpgradeFacts } from "./upgrade-facts.ts";
-import { Verdicts } from "./verdicts.ts";
+import type { FailureKeeper } from "./actions/failure-keeper.ts";
+import { StuckPods } from "./actions/stuck-pods.ts";
+import type { Unready } from "./judge/facts.ts";
+import { Judging } from "./judging.ts";
+import { type AddonWarning, type DesiredRow, isDesired, rowsByAddon, unreadyIn } from "./readers/addon-rows.ts";
+import { Dependencies } from "./readers/dependencies.ts";
+import { type Excuse, findExcuse, type Unreadiness } from "./readers/excuses.ts";
+import { FailedRollbacks } from "./readers/failed-rollbacks.ts";
+import { NetworkReader } from "./readers/network.ts";
+import { NodeReader } from "./readers/nodes.ts";
+import { desiredRowOf } from "./readers/object-facts.ts";
+import { Outages } from "./readers/outages.ts";
+import { PodTemplates } from "./readers/pod-templates.ts";
+import { mayOnlyLackNodes, PodReader, workloadOf } from "./readers/pods.ts";
+import type { HealthPorts } from "./readers/ports.ts";
+import { ResourceRules } from "./readers/resource-rules.ts";
+import { TrialAccess } from "./readers/trial-access.ts";
+import { UpgradeFacts } from "./readers/upgrade-facts.ts";
 
 /** How often `apply --wait` polls nodes. A node can be lost, or return, without a change in the workload's status. */
 const NODES_EVERY_MS = 5_000;
 
 /** Tells the life cycle which objects are ready, and which versions are healthy or have failed. It changes no version. */
 export class Health {
-  readonly #failures: FailureKeeper;
-  readonly network: NetworkWatch;
   readonly resources: ResourceRules;
-  readonly verdicts: Verdicts;
-  readonly trials: Trials;
+  readonly judging: Judging;
   readonly #ports: HealthPorts;
+  readonly #failures: FailureKeeper;
   readonly #pods: PodReader;
+  readonly #network: NetworkReader;
   readonly #facts: UpgradeFacts;
   readonly #dependencies: Dependencies;
-  readonly #rollback: AutomaticRollback;
+  readonly #trialAccess: TrialAccess;
   readonly #failedRollbacks: FailedRollbacks;
   readonly #stuckPods: StuckPods;
-  readonly #successors: Successors;
 
   constructor(ports: HealthPorts & { readonly failures: FailureKeeper }, saved?: SavedHealth) {
-    const pods = new PodReader(ports);
+    const nodes = new NodeReader(ports);
+    const pods = new PodReader(ports, nodes);
     const templates = new PodTemplates();
-    this.resources = new ResourceRules(ports);
-    const common = { ...ports, pods, templates, resources: this.resources };
-    const network = new NetworkWatch({ ...common, facts: () => this.#facts });
-    const facts = new UpgradeFacts({ ...common, network });
-    const stuckPods = new StuckPods({ ...common, stableMsOf: (addon) => facts.stableMsOf(addon) });
-    [this.#ports, this.#pods, this.network, this.#facts, this.#stuckPods] = [ports, pods, network, facts, stuckPods];
+    const resources = new ResourceRules(ports);
+    const facts = new UpgradeFacts({ ...ports, templates });
+    const readers = { ...ports, nodes, pods, templates, resources, facts };
+    const network = new NetworkReader(readers);
+    const outages = new Outages({ ...readers, networkOutage: () => network.outage });
+    const stuckPods = new StuckPods({ ...readers, stableMsOf: (addon) => facts.stableMsOf(addon) });
+    this.resources = resources;
+    this.judging = new Judging({ ...readers, network, outages, onReject: (rows) => stuckPods.reject(rows) });
+    this.#ports = ports;
     this.#failures = ports.failures;
-    this.#dependencies = new Dependencies({ ...common, unreadyIn: (rows) => this.#unreadyIn(rows) });
-    const verdicts = new Verdicts({ ...common, facts, network });
-    this.verdicts = verdicts;
-    this.#rollback = new AutomaticRollback({
-      ...common,
-      facts,
-      network,
-      verdicts,
-      onReject: (rows) => stuckPods.reject(rows),
-    });
-    this.trials = new Trials({ ...common, facts, network, verdicts });
-    this.#failedRollbacks = new FailedRollbacks({ ...common, facts, network });
-    this.#successors = new Successors(ports);
+    this.#pods = pods;
+    this.#network = network;
+    this.#facts = facts;
+    this.#stuckPods = stuckPods;
+    this.#trialAccess = new TrialAccess(ports);
+    this.#dependencies = new Dependencies({ ...readers, unreadyIn: (rows) => this.#unreadyIn(rows) });
+    const lacksOnlyNodes = (row: DesiredRow): boolean => this.judging.standingOf(row).kind !== "unready";
+    this.#failedRollbacks = new FailedRollbacks({ ...readers, network, lacksOnlyNodes });
     this.restore(saved);
   }
 
   /** Whether {@link update} has anything to do when the state or an object changes. */
   get isUsed(): boolean {
-    return this.#checks.some(({ isUsed }) => isUsed);
+    return this.#checks.some(({ isUsed }) => isUsed) || this.#trialAccess.isDue;
   }
 
   /** Whether a version is ready, and is about to be stored as healthy. */
   get isStabilizing(): boolean {
-    return this.#rollback.isStabilizing;
+    return this.judging.isStabilizing;
   }
 
   /** Whether a wait for a dependency or a successor can end without a user's action. */
   get isWorthWaiting(): boolean {
-    return this.#dependencies.isWorthWaiting || this.#successors.isWorthWaiting;
+    return this.#dependencies.isWorthWaiting || this.judging.awaitsSuccessor;
   }
 
   /** The packages and objects that wait for a dependency. */
@@ -87,80 +87,77 @@ export class Health {
 
   /** The upgrades that are not known to be healthy yet. */
   get upgrades(): readonly UpgradeReport[] {
-    return this.#rollback.reports;
+    return this.judging.upgrades;
   }
 
   /** The versions that have failed or are unproven, in that order. While a version is on trial, that is its verdict. */
   get verdictReports(): readonly VerdictReport[] {
-    const others = this.verdicts.reports.filter(({ addon }) => !this.#facts.isOnTrial(addon));
-    return [...this.trials.reports, ...others].toSorted((a, b) => a.verdict.localeCompare(b.verdict));
+    return this.judging.verdicts;
   }
 
   get warnings(): readonly AddonWarning[] {
-    return [this.#stuckPods, this.#rollback, this.#failedRollbacks, this.resources, this.verdicts].flatMap(
-      ({ warnings }) => warnings,
-    );
+    return [this.#stuckPods, this.judging, this.#failedRollbacks, this.resources].flatMap(({ warnings }) => warnings);
   }
 
   /** The timers that must survive a restart. */
   get saved(): SavedHealth {
     return {
       dependencies: this.#dependencies.state,
-      upgrades: this.#facts.times.state,
-      verdicts: this.verdicts.state,
+      ...this.judging.saved,
       statefulSets: this.#stuckPods.state,
-      hostNetwork: this.network.state,
+      hostNetwork: this.#network.state,
     };
   }
 
   /** Call when a leadership term begins. */
   restore(saved: SavedHealth | undefined): void {
     this.#dependencies.restore(saved?.dependencies);
-    this.#facts.times.restore(saved?.upgrades);
-    this.verdicts.restore(saved?.verdicts);
-    this.#rollback.reset();
-    this.#successors.reset();
-    this.trials.reset();
+    this.judging.restore(saved);
     this.#stuckPods.restore(saved?.statefulSets);
-    this.network.restore(saved?.hostNetwork);
+    this.#network.restore(saved?.hostNetwork);
   }
 
-  /** Implements `ClusterView.healthOf`. */
-  healthOf(name: string, revision: number): HealthVerdict {
-    return this.#rollback.healthOf(name, revision);
-  }
-
-  /** Implements `ClusterView.hasFailed`. */
-  hasFailed(name: string, revision: number): boolean {
-    return this.verdicts.hasFailed(name, revision);
+  /** Implements `ClusterView.rulingOn`. */
+  rulingOn(name: string, revision: number): Ruling {
+    return this.judging.rulingOn(name, revision);
   }
 
   /** Why a DaemonSet, or the owner of one, is not ready whatever its own status says. */
   problemOf(row: DesiredRow): string | undefined {
-    return this.verdicts.hasNoNodes(row) ? "it no longer matches any node" : this.network.problemOf(row);
+    return this.judging.hasNoNodes(row) ? "it no longer matches any node" : this.#network.problemOf(row);
   }
 
-  /** Implements `ClusterView.failureOf`. */
-  failureOf(name: string): Failure | undefined {
-    return this.#rollback.failureOf(name);
-  }
-
-  /** Implements `ClusterView.successorFailureOf`. */
-  successorFailureOf(name: string, revision: number): Failure | undefined {
-    return this.#successors.failureOf(name, revision);
+  /** Why a workload that the status lists as unready is no break. Undefined if it is one, or cannot be read. */
+  excuseOf(unready: UnreadyReport): Promise<Excuse | undefined> {
+    const look = (): Unreadiness | undefined => {
+      const row = this.#ports.engine.object(refKey(unready.object));
+      const workload = row !== undefined && isDesired(row) && !row.live?.terminating ? workloadOf(row) : undefined;
+      if (workload === undefined || row === undefined || !isDesired(row)) return undefined;
+      return { workload, mayLackNodes: mayOnlyLackNodes(row), baseline: this.judging.baselineOf(row) };
+    };
+    return findExcuse(unready, look, { ...this.#ports, pods: this.#pods });
   }
 
   /** Implements `ClusterView.trialOutlookOf`. */
   trialOutlookOf(key: string): TrialOutlook {
-    return this.trials.outlookOf(key);
+    const { view, engine, isWebhookDown } = this.#ports;
+    if (!view.state.inventory.has(key)) return this.#trialAccess.outlookOfForgotten(key);
+    if (!engine.health.isSynced) return { kind: "unknown" };
+    const row = desiredRowOf(view, key);
+    // A fix must reach all nodes at once if most have no network, or if a webhook without one keeps the state from being stored.
+    const isRescue = (row !== undefined && this.#network.needsRescue(row)) || isWebhookDown();
+    const { ready = Infinity, wanted = Infinity } = view.rowOf(key)?.live?.pods ?? {};
+    const broken = row === undefined ? 0 : this.#network.brokenBy([row]).length;
+    if (isRescue || Math.min(wanted, ready + broken) < 2) return { kind: "needless" };
+    return view.error === undefined ? this.#trialAccess.outlookOf(key) : { kind: "impossible", why: view.error };
   }
 
-  /** Implements `ClusterView.trialFailureOf`. */
-  trialFailureOf(name: string): Failure | undefined {
-    return this.trials.failureOf(name);
+  /** Implements `ClusterView.mayBeOnTrial`. */
+  mayBeOnTrial(key: string): boolean {
+    return this.#trialAccess.outlookOfForgotten(key).kind !== "needless";
   }
 
-  /** Implements `ClusterView.isReady`. Pods on lost nodes do not count. */
+  /** Implements `ClusterView.isReady`. Pods on lost and new nodes do not count. */
   isReady(key: string, dependent?: Dependent): boolean {
     const row = this.#ports.view.rowOf(key);
     return row !== undefined && isDesired(row) && this.#unreadyIn([row], dependent) === undefined;
@@ -176,22 +173,21 @@ export class Health {
 
   /** Advances the timers, and reads the Pods and nodes that are due. Returns in how many milliseconds it has more to do. */
   async update(term: Term): Promise<number> {
-    await this.#runChecks(term);
-    if (this.#checks.some(({ isDue }) => isDue)) return 0;
-    return Math.min(this.resources.againInMs, this.verdicts.againInMs, this.trials.againInMs);
+    await this.resources.update();
+    await this.#network.update(term);
+    await this.#dependencies.update();
+    await this.#trialAccess.update(term);
+    const judgesInMs = this.#ports.isPartial ? Infinity : await this.#judge(term);
+    this.#pods.sweep();
+    const isDue = this.#checks.some(({ isDue }) => isDue) || this.#trialAccess.isDue;
+    return isDue ? 0 : Math.min(this.resources.againInMs, judgesInMs);
   }
 
-  async #runChecks(term: Term): Promise<void> {
-    await this.resources.update();
-    await this.network.update(term);
-    await this.#dependencies.update();
-    if (this.#ports.isPartial) return;
-    await this.#successors.update();
+  async #judge(term: Term): Promise<number> {
     await this.#stuckPods.update(term);
-    await this.verdicts.update(term);
-    await this.trials.update(term);
-    await this.#rollback.update(term);
+    const dueInMs = await this.judging.update(term);
     await this.#failedRollbacks.update(term);
+    return dueInMs;
   }
 
   /**
@@ -200,20 +196,18 @@ export class Health {
    */
   async beforeApply(term: Term | undefined, desired?: DesiredSet): Promise<void> {
     if (desired !== undefined) await this.#failures.beforeRollbacks(term);
-    await this.network.beforeApply(term, desired);
+    await this.#network.beforeApply(term, desired);
   }
 
   /** Call after this process has stored a state. Reports automatic rollbacks, and notes when upgrades began. */
   onStored(before: State, after: State): void {
     const { onRollback, onChange } = this.#ports;
     if (before.addons === after.addons) return;
-    let hasBegun = this.verdicts.follow(before);
+    const hasBegun = this.judging.follow(before);
     for (const [name, { history }] of after.addons) {
       const active = history.at(-1);
       const known = before.addons.get(name)?.history.at(-1);
       if (active === undefined || active.revision === known?.revision) continue;
-      // The next update comes too late if the upgrade takes down the leader's node.
-      if (this.#facts.noteUpgrade(name)) hasBegun = true;
       if (active.automatic) onRollback(name, `rolled back to revision ${active.restores}: ${active.automatic.reason}`);
     }
     if (hasBegun) onChange(true);
@@ -240,8 +234,10 @@ export class Health {
    *
    * @param stored the state from which the plan has started
    */
-  previewUpgrade(addon: string, stored: State): Promise<readonly string[]> {
-    return this.#facts.preview(addon, stored);
+  async previewUpgrade(addon: string, stored: State): Promise<readonly string[]> {
+    if (this.#facts.limitOf(addon) === 0 || this.#facts.rolledBackTo(addon) !== undefined) return [];
+    const why = this.#facts.whyUnprotected(addon, stored);
+    return why ? [`automatic rollback does not protect this upgrade: ${why}`] : this.judging.previewWarnings(addon);
   }
 
   /** See {@link StuckPods.preview}. */
@@ -250,26 +246,16 @@ export class Health {
   }
 
   get #checks(): readonly { readonly isUsed: boolean; readonly isDue?: boolean }[] {
-    return [
-      this.#dependencies,
-      this.#rollback,
-      this.#stuckPods,
-      this.network,
-      this.#failedRollbacks,
-      this.resources,
-      this.#successors,
-      this.verdicts,
-      this.trials,
-    ];
+    return [this.#dependencies, this.judging, this.#stuckPods, this.#network, this.#failedRollbacks, this.resources];
   }
 
   #unreadyIn(rows: readonly DesiredRow[], dependent?: Dependent): Unready | undefined {
     const countsAsReady = (row: DesiredRow): boolean =>
-      this.#pods.ignoredNodes(row).length > 0 ||
+      this.judging.standingOf(row).kind === "ready" ||
       this.resources.isExempt(row) ||
       (dependent !== undefined && this.resources.mayNeed(row, dependent));
-    const { ref } = rows.find((row) => this.verdicts.hasNoNodes(row))?.desired ?? {};
+    const { ref } = rows.find((row) => this.judging.hasNoNodes(row))?.desired ?? {};
     const emptied = ref && { ref, reason: `${describeRef(ref)} no longer matches any node`, isTemporary: false };
-    return unreadyIn(rows, countsAsReady) ?? emptied ?? this.network.unreadyIn(rows);
+    return unreadyIn(rows, countsAsReady) ?? emptied ?? this.#network.unreadyIn(rows);
   }
 }

@@ -4,16 +4,17 @@
  * Judges objects and versions by their Pods, their nodes and timers. The core decides from these verdicts what waits for a
  * dependency, and what is rolled back.
  *
- * Each new version gets one verdict (`verdict.ts`), which the status, commit statuses and automatic rollback read.
- * It reads Pods, Jobs and Nodes only while a version is watched, or something is unready.
- * `trials.ts` runs a DaemonSet's new version on one node first. `verdict.ts`, `trial.ts`, `pod-rules.ts` and `node-rules.ts` are pure. `resource-rules.ts` limits what the readiness of operators' kinds may
- * block.
+ * `readers` turn the cluster into facts. `judge` is one pure function from a version's record and those facts to the next record;
+ * it imports no client and no clock. `actions` delete Pods, test networks and keep logs. `judging.ts` connects the three, and
+ * `records.ts` keeps the records.
+ *
+ * Pods, Jobs and Nodes are read only while a version is watched, or something is unready.
  */
 
-export { readExcuse } from "./excuses.ts";
-export { failureText } from "./failure-text.ts";
-export { readPodMask } from "./pod-secrets.ts";
-export { describeNodes } from "./rollout-notes.ts";
-export { TRIAL_PERMISSIONS } from "./trial-access.ts";
-export { readUnreadyCause } from "./unready-cause.ts";
-export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./workload-pods.ts";
+export { describeNodes } from "./judge/readiness.ts";
+export { readExcuse } from "./readers/excuses.ts";
+export { failureText } from "./readers/failure-text.ts";
+export { readPodMask } from "./readers/pod-secrets.ts";
+export { TRIAL_PERMISSIONS } from "./readers/trial-access.ts";
+export { readUnreadyCause } from "./readers/unready-cause.ts";
+export { eventsAbout, podsOf, readLogEnd, replicaSetsOf, workloadResource } from "./readers/workload-pods.ts";

@@ -257,8 +257,9 @@ export class AddonController {
         return [...view.state.notes].sort(([a], [b]) => b - a).find(([, { artifact }]) => artifact)?.[1].artifact;
       },
       get isWatching() {
-        return health.verdicts.isWatching;
+        return health.judging.isWatching;
       },
+      excuseOf: (workload) => health.excuseOf(workload),
       versionOf: (addon) => view.state.addons.get(addon)?.source?.digest.slice(-12) ?? "",
       status: () => loop.status({ isComplete: true }),
       sourceDigest: (addon) => digestOfSource(loop.parts, addon),

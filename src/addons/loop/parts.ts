@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { Engine, type EngineOptions } from "../../engine/index.ts";
 import { sourceNameOf } from "../desired/source-name.ts";
 import { SourceReader } from "../desired/source-reader.ts";
-import { FailureKeeper } from "../health/failure-keeper.ts";
+import { FailureKeeper } from "../health/actions/failure-keeper.ts";
 import { Health } from "../health/health.ts";
 import { Removals } from "../prune/index.ts";
 import { type ChangingFile, ChangingFiles } from "../situation/changing-files.ts";
@@ -217,7 +217,7 @@ export class SetParts {
       clock: this.#ports.clock,
       engine: () => this.engine,
       packages: () => this.packages,
-      delayedAt: (addon) => this.health.trials.delayedAt(addon),
+      delayedAt: (addon) => this.health.judging.delayedAt(addon),
       waitOf: (addon) => this.health.waitOf(addon),
       settlesAt: () => this.view.settlesAt,
       distrustsUntil: () => this.view.distrustsUntil,

@@ -1,8 +1,8 @@
 import type { KubeClient } from "../../kubernetes/client/index.ts";
 import type { ObjectRef } from "../../kubernetes/object/index.ts";
 import { whyUnready } from "../../kubernetes/readiness/index.ts";
-import { ifAllowed } from "../health/unready-cause.ts";
-import { eventsAbout, workloadResource } from "../health/workload-pods.ts";
+import { ifAllowed } from "../health/readers/unready-cause.ts";
+import { eventsAbout, workloadResource } from "../health/readers/workload-pods.ts";
 
 /** Why an unready workload's controller cannot create Pods, whatever the state of its other Pods. */
 export async function readPodRefusal(

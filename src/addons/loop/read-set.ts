@@ -117,7 +117,7 @@ function asStored(state: State): ClusterView {
     labelledAs: () => [],
     jobs: new Map(),
     checkResultOf: () => ({ rejections: [], unanswered: [] }),
-    healthOf: () => "unknown",
+    rulingOn: () => ({ health: "unknown" }),
     apis: "",
   };
 }

@@ -62,7 +62,7 @@ export function untilIdle(loop: AddonLoop, term: Term, options: IdleOptions): ()
       return false;
     }
     // A trial has its own time limits.
-    if (parts.health.trials.isMoving) progressAt = clock.monotonic();
+    if (parts.health.judging.hasMovingTrial) progressAt = clock.monotonic();
     const hadWaited = hasWaited;
     hasWaited = await isWaiting(parts, options, clock.monotonic() - progressAt);
     if (hasWaited) return false;
@@ -115,8 +115,8 @@ function isWorthWaiting(
   { changeLog, limitMs, awaitsReadiness }: IdleOptions,
 ): boolean {
   if (packages.isBusy || commits.isBusy) return true;
-  if (health.trials.isWorthWaiting) {
-    for (const finding of health.trials.reports.flatMap(({ findings }) => findings)) {
+  if (health.judging.awaitsTrial) {
+    for (const finding of health.judging.trialReports.flatMap(({ findings }) => findings)) {
       const { title, detail } = explainFinding(finding);
       changeLog.report({
         key: `trial ${refKey(finding.object)}`,

@@ -8,16 +8,7 @@ import { namesPredecessor } from "./predecessors.ts";
 export interface ClusterPorts
   extends Pick<
     ClusterView,
-    | "hasOtherValues"
-    | "isReady"
-    | "outcomeOf"
-    | "healthOf"
-    | "hasFailed"
-    | "failureOf"
-    | "successorFailureOf"
-    | "trialOutlookOf"
-    | "trialFailureOf"
-    | "checkResultOf"
+    "hasOtherValues" | "isReady" | "outcomeOf" | "rulingOn" | "trialOutlookOf" | "mayBeOnTrial" | "checkResultOf"
   > {
   readonly engine: Pick<Engine, "health" | "isBusy" | "objects" | "isListed">;
   readonly rowOf: (key: string) => ObjectRow | undefined;
@@ -64,16 +55,13 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
       failed ??= [...engine.objects].filter(({ failure }) => failure !== undefined);
       return failed.flatMap((row) => (isDeniedBeside(state, row, key) ? row.key : []));
     },
-    ...(ports.successorFailureOf && { successorFailureOf: ports.successorFailureOf }),
     ...(ports.trialOutlookOf && { trialOutlookOf: ports.trialOutlookOf }),
-    ...(ports.trialFailureOf && { trialFailureOf: ports.trialFailureOf }),
+    ...(ports.mayBeOnTrial && { mayBeOnTrial: ports.mayBeOnTrial }),
     outcomeOf: ports.outcomeOf,
     stampOn: (key) => rowOf(key)?.live?.unsaved,
     labelledAs: (name) => [...engine.objects].flatMap(({ key, live }) => (live?.package === name ? key : [])),
-    healthOf: ports.healthOf,
+    rulingOn: ports.rulingOn,
     checkResultOf: ports.checkResultOf,
-    ...(ports.hasFailed && { hasFailed: ports.hasFailed }),
-    ...(ports.failureOf && { failureOf: ports.failureOf }),
   };
 }
 

@@ -24,7 +24,7 @@ import { withRestarts } from "./config-restarts.ts";
 import { FilesBuilder, type FilesPorts, type PackageOffer } from "./files.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Merger } from "./merge.ts";
-import { stagedOf } from "./staged-manifests.ts";
+import { isHeldBack, stagedOf } from "./staged-manifests.ts";
 import type { SetView } from "./view.ts";
 
 /** The parts that carry out decisions. What they observe meanwhile is an input of the next decision. */
@@ -38,12 +38,7 @@ export interface Observers {
     hasFailed(name: string): boolean;
     isWrittenOrStuck(key: string): boolean;
   };
-  readonly health: Required<
-    Pick<
-      ClusterPorts,
-      "healthOf" | "hasFailed" | "failureOf" | "successorFailureOf" | "isReady" | "trialOutlookOf" | "trialFailureOf"
-    >
-  >;
+  readonly health: Required<Pick<ClusterPorts, "rulingOn" | "isReady" | "trialOutlookOf" | "mayBeOnTrial">>;
   readonly removals: Pick<Requests, "confirmed"> & Pick<ClusterView, "outcomeOf"> & { readonly isEmptyMeant: boolean };
 }
 
@@ -223,12 +218,9 @@ export class SituationBuilder {
         hasOtherValues: (key, member) => packages.hasOtherValues(key, member),
         isReady: (key, dependent) => health.isReady(key, dependent),
         outcomeOf: (key) => removals.outcomeOf(key),
-        healthOf: (name, revision) => health.healthOf(name, revision),
-        hasFailed: (name, revision) => health.hasFailed(name, revision),
-        failureOf: (name) => health.failureOf(name),
-        successorFailureOf: (name, revision) => health.successorFailureOf(name, revision),
+        rulingOn: (name, revision) => health.rulingOn(name, revision),
         trialOutlookOf: (key) => health.trialOutlookOf(key),
-        trialFailureOf: (name) => health.trialFailureOf(name),
+        mayBeOnTrial: (key) => health.mayBeOnTrial(key),
         checkResultOf: (check) => {
           const result = packages.checks.checkResultOf(check);
           // A plan shows the writes that follow a successful check. It lists each unanswered one as not checked.
@@ -254,7 +246,8 @@ export class SituationBuilder {
       willApply: (key) => !refusals.has(key),
       awaitsUnpause: (name) => awaitsUnpause(real, { cluster: live, state }, name),
       isReady: () => true,
-      healthOf: () => "healthy",
+      mayBeOnTrial: (key) => isHeldBack(view.rowOf(key)?.live?.pods),
+      rulingOn: (name, revision) => ({ ...live.rulingOn(name, revision), health: "healthy" }),
     };
   }
 }

@@ -12,7 +12,8 @@ import {
   type JsonObject,
   pathOf,
 } from "../../kubernetes/object/index.ts";
-import type { Addon, Member } from "../decide/index.ts";
+import type { PodCounts } from "../../kubernetes/readiness/index.ts";
+import { type Addon, type Member, UNKNOWN_TEMPLATE } from "../decide/index.ts";
 import { type Bodies, memberFor } from "../state/store/index.ts";
 import { edited } from "./edited-manifest.ts";
 
@@ -27,6 +28,11 @@ export function changesNodes(before: ManifestObject | undefined, after: Manifest
   if (before === undefined || after === undefined) return true;
   const [old, now] = [before, after].map((each) => pathOf(treeOf(each), "spec", "template", "spec"));
   return PLACEMENT.some((path) => !equalJson(pathOf(old, ...path) ?? null, pathOf(now, ...path) ?? null));
+}
+
+/** Whether a live DaemonSet keeps a rollout back. If its manifest asks for a trial and has another strategy, that is a trial. */
+export function isHeldBack(counts: PodCounts | undefined): boolean {
+  return counts?.isOnDelete === true && counts.outdated > 0;
 }
 
 /** For how long a manifest's new Pod template runs on one node first; 0 if it does not. */
@@ -49,13 +55,13 @@ export function templateDigestOf(manifest: ManifestObject): Digest {
 export function stagedOf(
   bodies: Bodies,
   addon: Addon,
-  [member, running]: readonly [Member, Member],
+  [member, running]: readonly [Member, Member | undefined],
 ): Member | undefined {
   const manifest = bodies.getAsStored(member);
   if (manifest === undefined || member.isEnsureExists === true || trialMsOf(manifest, addon.settings) === 0)
     return undefined;
-  const before = bodies.getAsStored(running);
-  const stagedFrom = running.stagedFrom ?? (before === undefined ? "unknown" : templateDigestOf(before));
+  const before = running && bodies.getAsStored(running);
+  const stagedFrom = running?.stagedFrom ?? (before === undefined ? UNKNOWN_TEMPLATE : templateDigestOf(before));
   const object = STAGED.get(manifest) ?? withOnDelete(manifest);
   STAGED.set(manifest, object);
   if (stagedFrom === templateDigestOf(manifest) || object.digest === manifest.digest) return undefined;

@@ -3,7 +3,7 @@ import { versionOfObjects } from "../../kubernetes/manifest/index.ts";
 import { equalJson, isLongRunning } from "../../kubernetes/object/index.ts";
 import { type Addon, activeOf, isInstalled, renderOf, type Version } from "../decide/index.ts";
 import type { PackageView } from "../desired/package-view.ts";
-import type { DesiredRow } from "../health/addon-rows.ts";
+import type { DesiredRow } from "../health/readers/addon-rows.ts";
 import type { ChartVersion } from "../render/index.ts";
 import type { SetView } from "../situation/view.ts";
 import type { AddonStatus } from "./status-reports.ts";

@@ -21,7 +21,7 @@ import { adviceForKnownManager, adviceOn } from "../desired/contested.ts";
 import type { AddonSnapshot } from "../desired/source-reader.ts";
 import { withCommands } from "../explain/index.ts";
 import { explainRemoval } from "../explain/removals.ts";
-import { failureText } from "../health/failure-text.ts";
+import { failureText } from "../health/readers/failure-text.ts";
 import { type SetNames, SYSTEM_NAMESPACE } from "../state/config-maps/identity.ts";
 import { pausedMessage, placeOf, sourceMessages } from "./log-messages.ts";
 import { blockedIn, type Stages } from "./stages.ts";

@@ -88,8 +88,10 @@ class World {
         stampOn: () => undefined,
         labelledAs: () => [],
         jobs: new Map(),
-        healthOf: () => (live === this.bad.unhealthy ? "failed" : "healthy"),
-        failureOf: () => ({ reason: "it crashes", at: 1_000 }),
+        rulingOn: () =>
+          live === this.bad.unhealthy
+            ? { health: "unknown", rollback: { to: "healthy", failure: { reason: "it crashes", at: 1_000 } } }
+            : { health: "healthy" },
         apis: "",
       },
       leader: {

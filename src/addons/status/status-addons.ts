@@ -9,7 +9,7 @@ import {
   type UpgradeReport,
   type VerdictReport,
 } from "../explain/index.ts";
-import { type DesiredRow, rowsByAddon } from "../health/addon-rows.ts";
+import { type DesiredRow, rowsByAddon } from "../health/readers/addon-rows.ts";
 import { addonNamed } from "../state/config-maps/addon.ts";
 import type { VersionReport } from "./addon-versions.ts";
 import { type AddonStage, CURRENT, hasFailed, type Stages } from "./stages.ts";

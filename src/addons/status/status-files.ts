@@ -1,8 +1,8 @@
 import { type Engine, type ObjectRow, readinessIn } from "../../engine/index.ts";
 import type { ObjectRef } from "../../kubernetes/object/index.ts";
-import { type DesiredRow, isDesired } from "../health/addon-rows.ts";
 import type { Health } from "../health/health.ts";
-import { mayOnlyLackNodes } from "../health/pod-reader.ts";
+import { type DesiredRow, isDesired } from "../health/readers/addon-rows.ts";
+import { mayOnlyLackNodes } from "../health/readers/pods.ts";
 import { isRolling } from "../situation/config-changes.ts";
 import type { ChangeMemory } from "./change-memory.ts";
 import type { FileState, FileStatus, ProblemReport, UnreadyReport } from "./status-reports.ts";
@@ -15,7 +15,7 @@ export interface FilesInput {
   readonly known: KnownObjects;
   readonly problems: readonly ProblemReport[];
   readonly memory: ChangeMemory | undefined;
-  readonly health?: Pick<Health, "problemOf" | "resources" | "verdicts">;
+  readonly health?: Pick<Health, "problemOf" | "resources" | "judging">;
 }
 
 /** The number of unready objects that are listed for a file. */
@@ -90,7 +90,7 @@ function unreadyReport(row: ObjectRow, object: ObjectRef, { health }: FilesInput
   // EnsureExists object.
   const readiness = readinessIn(row) ?? "Current";
   if (readiness === "Current") return undefined;
-  const rolledOut = isDesired(row) && mayBeScaling(row) && health?.verdicts.isRollingOut(row) === false;
+  const rolledOut = isDesired(row) && mayBeScaling(row) && health?.judging.isRollingOut(row) === false;
   return { object, readiness, message: row.live?.unready ?? "it does not exist", ...(rolledOut && { rolledOut }) };
 }
 

@@ -15,7 +15,7 @@ import { adviceOn, overrideFor } from "../desired/contested.ts";
 import type { DesiredAddons } from "../desired/labels.ts";
 import { UNLABELLED_ADVICE } from "../desired/labels.ts";
 import { isOnTrial } from "../explain/index.ts";
-import { failureText } from "../health/failure-text.ts";
+import { failureText } from "../health/readers/failure-text.ts";
 import { addonAt, isAddonFile } from "../state/config-maps/addon.ts";
 import { hostOf } from "../state/config-maps/identity.ts";
 import type { ChangeMemory } from "./change-memory.ts";

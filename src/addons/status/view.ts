@@ -2,6 +2,8 @@ import type { Change, Engine } from "../../engine/index.ts";
 import type { LeaderState } from "../../kubernetes/leader-election/index.ts";
 import type { Artifact, ManifestSnapshot } from "../../kubernetes/manifest/index.ts";
 import type { SecretName } from "../../kubernetes/secrets/index.ts";
+import type { UnreadyReport } from "../explain/index.ts";
+import type { Excuse } from "../health/readers/excuses.ts";
 import type { SetNames } from "../state/config-maps/identity.ts";
 import type { AddonDetails } from "./addon-details.ts";
 import type { StatusReport } from "./status-reports.ts";
@@ -29,6 +31,8 @@ export interface AddonView {
   readonly storedArtifact: Artifact | undefined;
   /** Whether a version has not run for its whole watched time yet. */
   readonly isWatching: boolean;
+  /** Why an unready workload is no break. Undefined if it is one, or cannot be read. */
+  excuseOf(workload: UnreadyReport): Promise<Excuse | undefined>;
   /** Changes with an add-on's own files. */
   versionOf(addon: string): string;
   /** Computes the status with all add-ons and files. This iterates over all objects. */

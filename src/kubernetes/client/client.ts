@@ -150,6 +150,7 @@ class HttpKubeClient implements KubeClient {
         resource,
         isRepeatable: always,
         once: options.once,
+        minTimeoutMs: options.pageTimeoutMs,
         ...sendingOf(options),
       });
       const list = parseResponse(answer.text, describeCollection(resource, options.namespace));

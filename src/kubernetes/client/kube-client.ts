@@ -59,6 +59,8 @@ export interface Selection {
 export interface ListOptions extends Selection, ReadOptions {
   /** Objects per page. Defaults to 500, or to 50 when listing CRDs without `metadataOnly`. */
   readonly limit?: number;
+  /** Gives each page this long, if that is more than the client's timeout for a request. */
+  readonly pageTimeoutMs?: number;
 }
 
 /**

@@ -28,6 +28,8 @@ export interface ApiCall {
   readonly isRepeatable: () => boolean;
   /** No retry, whatever the failure. */
   readonly once?: boolean | undefined;
+  /** Raises the client's timeout for this call. */
+  readonly minTimeoutMs?: number | undefined;
   readonly beforeSending?: (() => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -90,7 +92,8 @@ export class Requester {
   async send(call: ApiCall): Promise<ApiAnswer> {
     const { clock, timeoutMs, maxRetryDelayMs = Number.POSITIVE_INFINITY } = this.#options;
     await this.authenticate(call.signal);
-    const deadline = timeoutMs > 0 ? clock.monotonic() + timeoutMs : Number.POSITIVE_INFINITY;
+    const deadline =
+      timeoutMs > 0 ? clock.monotonic() + Math.max(timeoutMs, call.minTimeoutMs ?? 0) : Number.POSITIVE_INFINITY;
     const retries = new Retries(call, clock, deadline);
     for (;;) {
       throwIfAborted(call.signal);

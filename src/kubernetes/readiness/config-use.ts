@@ -15,7 +15,8 @@ export interface ConfigUse {
 
 /** The references of all containers of a workload. A volume that no container mounts has none. */
 export function configUsesOf(workload: KubeObject): readonly ConfigUse[] {
-  const pod = pathOf(workload, "spec", "template", "spec");
+  const owner = workload.kind === "CronJob" ? pathOf(workload, "spec", "jobTemplate") : workload;
+  const pod = pathOf(owner, "spec", "template", "spec");
   const containers = ["initContainers", "containers"].flatMap((list) => listOf(pathOf(pod, list)));
   const entriesOf = (list: string): readonly unknown[] => containers.flatMap((each) => listOf(pathOf(each, list)));
   const volumes = new Map(listOf(pathOf(pod, "volumes")).map((volume) => [textOf(volume, "name"), volume]));

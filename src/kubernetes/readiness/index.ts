@@ -15,18 +15,24 @@
 export { type ConfigUse, configUsesOf } from "./config-use.ts";
 export { type CronRuns, cronRuns, type JobFacts, jobFacts } from "./cron-facts.ts";
 export { conditionOf } from "./fields.ts";
-export { mountsCniDirectory, type NodeFacts, nodeFacts, usesHostNetwork } from "./node-facts.ts";
+export {
+  mountsCniDirectory,
+  type NodeFacts,
+  nodeFacts,
+  type Taint,
+  tolerationOf,
+  usesHostNetwork,
+} from "./node-facts.ts";
 export { operatorRulesOf } from "./operator-kinds.ts";
 export { type Pace, paceOf } from "./pace.ts";
 export {
   type Exit,
-  lostSince,
+  newestRevisionOf,
   type PodCounts,
   type PodFacts,
   podCounts,
   podFacts,
   type WorkloadFacts,
-  workloadFacts,
 } from "./pod-facts.ts";
 export { type PodProblem, podProblem } from "./pod-problem.ts";
 export { rolloutProgress } from "./progress.ts";

@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { KubeObject } from "../object/index.ts";
-import { lostSince, podCounts, podFacts, workloadFacts } from "./pod-facts.ts";
+import { nodeFacts } from "./node-facts.ts";
+import { newestRevisionOf, podCounts, podFacts } from "./pod-facts.ts";
 
 const at = (seconds: number): string => new Date(seconds * 1_000).toISOString();
 const pod = (status: object, spec: object = {}): KubeObject =>
@@ -41,10 +42,9 @@ describe("the facts of a Pod", () => {
     ["a first exit", ended(1, 200), {}, 0, [200_000, false]],
     ["a container that was restarted once", { running: {} }, ended(1, 200), 1, [200_000, false]],
     ["a container that was restarted twice", { running: {} }, ended(1, 200), 2, [200_000, true]],
-    ["a loop of exits without an error", LOOPING, ended(0, 200), 5, undefined],
+    ["one exit without an error", { running: {} }, ended(0, 200), 1, undefined],
     ["a container that the kubelet has lost", LOST, LOST, 1, undefined],
     ["a reboot", { running: {} }, { terminated: { exitCode: 255, reason: "Unknown" } }, 2, undefined],
-    ["an init container that has succeeded at last", ended(0, 230), ended(1, 200), 1, undefined],
     ["a missing image", { waiting: { reason: "ImagePullBackOff" } }, {}, 0, undefined],
   ])("have the exit of %s", (_, state, lastState, restartCount, expected) => {
     for (const list of ["containerStatuses", "initContainerStatuses"]) {
@@ -52,6 +52,24 @@ describe("the facts of a Pod", () => {
 
       expect(exit && [exit.startedAt, exit.isRepeated]).toEqual(expected);
     }
+  });
+
+  it.each([
+    ["a container", { containers: [{ name: "c" }] }, true],
+    ["a sidecar", { initContainers: [{ name: "c", restartPolicy: "Always" }] }, true],
+    ["an init container", { initContainers: [{ name: "c" }] }, false],
+    ["a container that may end", { containers: [{ name: "c", restartPolicy: "OnFailure" }] }, false],
+    ["a container of a Job", { containers: [{ name: "c" }], restartPolicy: "Never" }, false],
+  ])("count a second exit with code 0 of %s: %j, %s", (_, spec, counts) => {
+    const containerStatuses = [{ name: "c", state: ended(0, 230), lastState: ended(1, 200), restartCount: 1 }];
+
+    expect(podFacts(pod({ containerStatuses }, spec)).exits).toMatchObject(counts ? [{ isClean: true }] : []);
+  });
+
+  it("have the time of a reboot", () => {
+    const lastState = { terminated: { exitCode: 255, reason: "Unknown", finishedAt: at(300) } };
+
+    expect(podFacts(pod({ containerStatuses: [{ name: "c", lastState }] })).rebootedAt).toBe(300_000);
   });
 
   it.each([
@@ -94,7 +112,7 @@ describe("the facts of a workload", () => {
       revision,
     }));
 
-    expect(workloadFacts(daemonSet(2), [], revisions)?.updateRevision).toBe("h10");
+    expect(newestRevisionOf(revisions)).toBe("h10");
   });
 });
 
@@ -103,5 +121,5 @@ it.each([
   ["False", undefined],
   ["True", undefined],
 ])("a node whose Ready is %s is lost since %s", (status, since) => {
-  expect(lostSince({ apiVersion: "v1", kind: "Node", metadata: {}, status: ready(status, 7) })).toBe(since);
+  expect(nodeFacts({ apiVersion: "v1", kind: "Node", metadata: {}, status: ready(status, 7) }).lostAt).toBe(since);
 });

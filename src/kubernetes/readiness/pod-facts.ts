@@ -21,6 +21,14 @@ export interface PodCounts {
    */
   readonly updateRevision: string;
   readonly currentRevision: string;
+  /** The number of Pods that have been ready for `minReadyMs`. */
+  readonly available: number;
+  readonly minReadyMs: number;
+  readonly isOnDelete: boolean;
+  /** Set for a Deployment with the strategy `Recreate`. */
+  readonly isRecreated?: true;
+  readonly firstOrdinal: number;
+  readonly partition: number;
 }
 
 /** A summary of one Pod's state. Times are in milliseconds since the epoch, as recorded by the cluster's clocks. */
@@ -46,8 +54,10 @@ export interface PodFacts {
   readonly deletedAt?: number;
   /** When all its containers last started: at the Pod's creation, or later if each has been restarted. */
   readonly startedAt: number;
-  /** For each container whose last run ended with an error: that exit. An evicted Pod has none. */
+  /** For each container whose last run has ended although it should not have: that exit. An evicted Pod has none. */
   readonly exits: readonly Exit[];
+  /** Set while the status shows that the kubelet has found a container gone, as after a reboot: when that was. */
+  readonly rebootedAt?: number;
   /** Set if a container has exited or cannot start. */
   readonly hasProblem?: true;
 }
@@ -57,6 +67,8 @@ export interface Exit {
   readonly message: string;
   readonly startedAt: number;
   readonly finishedAt: number;
+  /** The exit code is 0, as after a failed liveness probe if the program handles SIGTERM. */
+  readonly isClean: boolean;
   /** The container has exited before. */
   readonly isRepeated: boolean;
   /** The container has not been started again yet. */
@@ -66,17 +78,6 @@ export interface Exit {
 /** A Deployment, DaemonSet or StatefulSet with its Pods. */
 export interface WorkloadFacts extends PodCounts {
   readonly kind: string;
-  /**
-   * `scheduled` is the total number of Pods that the workload's status reports. `available` counts the Pods that have been
-   * ready for `minReadySeconds`.
-   */
-  readonly scheduled: number;
-  readonly available: number;
-  readonly isOnDelete: boolean;
-  /** Set for a Deployment with the strategy `Recreate`. */
-  readonly isRecreated?: true;
-  readonly firstOrdinal: number;
-  readonly partition: number;
   readonly pods: readonly PodFacts[];
 }
 
@@ -92,6 +93,7 @@ const SAME_MOMENT_MS = 1_000;
 /** Reads a workload's Pod counts. Undefined for other kinds, and while the status describes an older generation. */
 export function podCounts(object: KubeObject): PodCounts | undefined {
   if (object.apiVersion !== "apps/v1" || !KINDS.includes(object.kind)) return undefined;
+  const spec = section(object, "spec");
   const status = section(object, "status");
   if (status.observedGeneration !== object.metadata.generation) return undefined;
   const count = (...names: readonly string[]): number => Math.max(...names.map((name) => numberOf(status, name)));
@@ -99,44 +101,25 @@ export function podCounts(object: KubeObject): PodCounts | undefined {
   return {
     generation: numberOf(status, "observedGeneration"),
     createdAt: timeOf(object.metadata.creationTimestamp) ?? 0,
-    wanted:
-      object.kind === "DaemonSet" ? count("desiredNumberScheduled") : numberOf(section(object, "spec"), "replicas", 1),
+    wanted: object.kind === "DaemonSet" ? count("desiredNumberScheduled") : numberOf(spec, "replicas", 1),
     ready: count("readyReplicas", "numberReady"),
     updated,
     outdated: count("replicas", "currentNumberScheduled") - updated,
     updateRevision: textOf(status, "updateRevision"),
     currentRevision: textOf(status, "currentRevision"),
+    available: count("availableReplicas", "numberAvailable"),
+    minReadyMs: numberOf(spec, "minReadySeconds") * 1_000,
+    isOnDelete: textOf(spec, "updateStrategy", "type") === "OnDelete",
+    ...(isRecreated(object) && { isRecreated: true }),
+    firstOrdinal: Number(pathOf(spec, "ordinals", "start") ?? 0),
+    partition: Number(pathOf(spec, "updateStrategy", "rollingUpdate", "partition") ?? 0),
   };
 }
 
-/**
- * Combines a workload with its Pods. Undefined if {@link podCounts} returns undefined for the workload.
- *
- * @param revisions a DaemonSet's ControllerRevisions, needed because its status does not name the newest revision
- */
-export function workloadFacts(
-  workload: KubeObject,
-  pods: readonly PodFacts[],
-  revisions: readonly KubeObject[] = [],
-): WorkloadFacts | undefined {
-  const counts = podCounts(workload);
-  if (counts === undefined) return undefined;
-  const spec = section(workload, "spec");
-  const status = section(workload, "status");
-  const isDaemonSet = workload.kind === "DaemonSet";
+/** The revision of a DaemonSet's Pod template. Its status does not name it, so it comes from its ControllerRevisions. */
+export function newestRevisionOf(revisions: readonly KubeObject[]): string {
   const [newest] = revisions.toSorted((a, b) => Number(b.revision) - Number(a.revision));
-  return {
-    ...counts,
-    ...(newest && { updateRevision: newest.metadata.labels?.[REVISION_LABEL] ?? "" }),
-    kind: workload.kind,
-    scheduled: numberOf(status, isDaemonSet ? "currentNumberScheduled" : "replicas"),
-    available: numberOf(status, isDaemonSet ? "numberAvailable" : "availableReplicas"),
-    isOnDelete: textOf(spec, "updateStrategy", "type") === "OnDelete",
-    ...(isRecreated(workload) && { isRecreated: true }),
-    firstOrdinal: Number(pathOf(spec, "ordinals", "start") ?? 0),
-    partition: Number(pathOf(spec, "updateStrategy", "rollingUpdate", "partition") ?? 0),
-    pods,
-  };
+  return newest?.metadata.labels?.[REVISION_LABEL] ?? "";
 }
 
 /** Summarises the state of one Pod. */
@@ -156,6 +139,7 @@ export function podFacts(pod: KubeObject): PodFacts {
     problem?.message === "" || problem?.reason === "Unschedulable" || problem?.container?.hasEnded === false;
   const readySince = isReady ? changedAt(pod, "Ready") : undefined;
   const until = startsUntil(pod);
+  const reboots = all.flatMap((each) => rebootOf(each) ?? []);
   const isFinished = ["Failed", "Succeeded"].includes(textOf(pod, "status", "phase"));
   // The kubelet kills the containers of an evicted Pod before it sets the phase.
   const isDisrupted = isFinished || conditionOf(pod, "DisruptionTarget").status === "True";
@@ -173,17 +157,10 @@ export function podFacts(pod: KubeObject): PodFacts {
     ...(deletedAt !== undefined && { deletedAt }),
     ...(isFinished && { isFinished }),
     startedAt: Math.max(createdAt, restarts.length === 0 ? 0 : Math.min(...restarts)),
-    exits: isDisrupted ? [] : all.flatMap((each) => exitOf(each) ?? []),
+    exits: isDisrupted ? [] : all.flatMap((each) => exitOf(each, shouldKeepRunning(pod, each)) ?? []),
+    ...(reboots.length > 0 && { rebootedAt: Math.max(...reboots) }),
     ...(problem !== undefined && !isOnlySlow && { hasProblem: true }),
   };
-}
-
-/**
- * The time at which a Node's `Ready` condition became `Unknown`, or 0 if the status does not record that time. Undefined if
- * the Node's kubelet is still reporting.
- */
-export function lostSince(node: KubeObject): number | undefined {
-  return conditionOf(node, "Ready").status === "Unknown" ? (changedAt(node, "Ready") ?? 0) : undefined;
 }
 
 /**
@@ -199,24 +176,51 @@ function intendedNode(pod: KubeObject): string {
   return new Set(names).size === 1 ? String(names[0]) : "";
 }
 
+/** Whether the kubelet starts a container again after any exit. Among the init containers, that holds only for sidecars. */
+function shouldKeepRunning(pod: KubeObject, status: unknown): boolean {
+  const specIn = (list: string): unknown =>
+    listOf(pathOf(pod, "spec", list)).find((each) => textOf(each, "name") === textOf(status, "name"));
+  const init = specIn("initContainers");
+  if (init !== undefined) return textOf(init, "restartPolicy") === "Always";
+  return (
+    (textOf(specIn("containers"), "restartPolicy") || textOf(pod, "spec", "restartPolicy") || "Always") === "Always"
+  );
+}
+
+/** After a reboot, or for a container that it cannot find any more, the kubelet makes up an exit code. */
+function isMadeUp(end: unknown): boolean {
+  return textOf(end, "reason").endsWith("Unknown");
+}
+
+function rebootOf(container: unknown): number | undefined {
+  const end = ["state", "lastState"].map((field) => pathOf(container, field, "terminated")).find(isMadeUp);
+  return end === undefined
+    ? undefined
+    : timeOf(pathOf(end, "finishedAt")) || timeOf(pathOf(container, "state", "running", "startedAt"));
+}
+
 /** For much of a back-off, the kubelet reports the last exit as the container's state, instead of `CrashLoopBackOff`. */
-function exitOf(container: unknown): Exit | undefined {
+function exitOf(container: unknown, shouldKeepRunning: boolean): Exit | undefined {
   const now = pathOf(container, "state", "terminated");
   const before = pathOf(container, "lastState", "terminated");
   const end = now ?? before;
-  // After a reboot, or for a container that it cannot find any more, the kubelet makes up an exit code.
-  const hasFailed = (each: unknown): boolean =>
-    isJsonObject(each) && numberOf(each, "exitCode") !== 0 && !textOf(each, "reason").endsWith("Unknown");
-  if (!isJsonObject(end) || !hasFailed(end)) return undefined;
+  const counts = (each: unknown): boolean =>
+    isJsonObject(each) && !isMadeUp(each) && (shouldKeepRunning || numberOf(each, "exitCode") !== 0);
+  if (!isJsonObject(end) || !counts(end)) return undefined;
   const isDown = pathOf(container, "state", "running") === undefined;
   const restarts = Number(pathOf(container, "restartCount") ?? 0);
   const finishedAt = timeOf(end.finishedAt) ?? timeOf(end.startedAt) ?? 0;
+  const isClean = numberOf(end, "exitCode") === 0;
+  const isRepeated = now === undefined ? restarts >= (isDown ? 1 : 2) : counts(before);
+  // Some programs end once on purpose, to read a new certificate or to give up their leadership.
+  if (isClean && !isRepeated) return undefined;
   return {
     message: `container ${textOf(container, "name")} ended with exit code ${numberOf(end, "exitCode")}`,
     // A container that could not be started reports the Unix epoch as its start time.
     startedAt: timeOf(end.startedAt) || finishedAt,
     finishedAt,
-    isRepeated: now === undefined ? restarts >= (isDown ? 1 : 2) : hasFailed(before),
+    isClean,
+    isRepeated,
     isDown,
   };
 }

@@ -62,6 +62,8 @@ export interface NetworkUpgrade {
   readonly progressAt: number;
   /** The step of the rollout after which the nodes have had time to report a failure. */
   readonly reported?: string | undefined;
+  /** The nodes that an earlier upgrade had left without a network. */
+  readonly broken?: readonly string[] | undefined;
 }
 
 /** The nodes that are not ready during an upgrade. */
@@ -81,6 +83,7 @@ const NETWORK_UPGRADE = v.object({
   progress: v.string(),
   progressAt: v.number(),
   reported: v.optional(v.string()),
+  broken: v.optional(TEXTS),
 });
 const OPERAND = v.object({ namespace: v.string(), name: v.string(), owner: v.string(), revision: v.number() });
 
@@ -89,7 +92,7 @@ const OPERAND = v.object({ namespace: v.string(), name: v.string(), owner: v.str
  *
  * @internal
  */
-export const SAVED_HEALTH: v.GenericSchema<SavedHealth> = v.object({
+export const SAVED_HEALTH: v.GenericSchema<unknown, SavedHealth> = v.object({
   dependencies: v.optional(v.object({ since: v.array(v.tuple([v.string(), v.number()])) })),
   upgrades: v.optional(v.array(v.object({ addon: v.string(), from: v.number(), since: v.number() }))),
   verdicts: v.optional(SAVED_WATCHES),

@@ -48,7 +48,7 @@ export function decodeState(text: string | undefined): SavedState | undefined {
     const value: unknown = JSON.parse(
       gunzipSync(Buffer.from(text, "base64"), { maxOutputLength: 64 << 20 }).toString(),
     );
-    return v.is(SAVED_STATE, value) && v.is(SAVED_HEALTH, value) ? value : undefined;
+    return v.is(SAVED_STATE, value) && v.safeParse(SAVED_HEALTH, value).success ? value : undefined;
   } catch {
     return undefined;
   }

@@ -16,6 +16,7 @@ export {
   lacksDigests,
   recordsField,
 } from "./earlier-renders.ts";
+export { forEarlierLeaders } from "./earlier-watches.ts";
 export { type FormerState, importFormer, readFormer } from "./former-home.ts";
 export { importState } from "./import-state.ts";
 export type { Imported, ImportOptions } from "./import-terms.ts";

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { decodeState, type SavedState, STATE_KEY, STATUS_KEY } from "../config-maps/saved-state.ts";
+import { withPhases } from "./earlier-watches.ts";
 
 /**
  * The saved state in the data of a status ConfigMap, for the engine to continue from.
@@ -8,7 +9,8 @@ import { decodeState, type SavedState, STATE_KEY, STATUS_KEY } from "../config-m
  * error or empty source can hide. Otherwise a rollback of the set would keep the object, and its prune could not be confirmed.
  */
 export function savedStateOf(data: Readonly<Record<string, string>> = {}): SavedState | undefined {
-  const state = decodeState(data[STATE_KEY]);
+  const stored = decodeState(data[STATE_KEY]);
+  const state = stored?.verdicts ? { ...stored, verdicts: withPhases(stored.verdicts, data[STATUS_KEY]) } : stored;
   if (!state?.missing.missing.length || !v.safeParse(STATUS_WITHOUT_FINDINGS, data[STATUS_KEY]).success) return state;
   const missing = state.missing.missing.map((each) => {
     const mayBeHidden = each.sinceEmpty || state.missing.broken.some((error) => !each.knownBroken.includes(error));

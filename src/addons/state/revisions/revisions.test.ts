@@ -71,7 +71,7 @@ function situationOf(
         outcomeOf: () => "due" as const,
         stampOn: () => undefined,
       },
-      ...{ labelledAs: () => [], jobs: nothing, healthOf: () => "unknown", apis: "" },
+      ...{ labelledAs: () => [], jobs: nothing, rulingOn: () => ({ health: "unknown" }), apis: "" },
     },
     leader: {
       files: { digest: JSON.stringify(directory), addons: new Map(addons) },

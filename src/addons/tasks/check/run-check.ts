@@ -21,7 +21,7 @@ import {
 } from "../../../kubernetes/object/index.ts";
 import type { Term } from "../../../kubernetes/runtime/index.ts";
 import { type Check, lowersSize, type Rejection, type Situation } from "../../decide/index.ts";
-import { failureText } from "../../health/failure-text.ts";
+import { failureText } from "../../health/readers/failure-text.ts";
 import { isNoAnswer, isOfWebhook } from "../../situation/answers.ts";
 import { declare } from "../../situation/engine-feed.ts";
 import { secretObjects } from "../../state/store/index.ts";

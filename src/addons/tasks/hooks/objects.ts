@@ -17,7 +17,7 @@ import {
   stringifyJson,
 } from "../../../kubernetes/object/index.ts";
 import type { Term } from "../../../kubernetes/runtime/index.ts";
-import type { ExitWatch } from "../../health/failure-keeper.ts";
+import type { ExitWatch } from "../../health/actions/failure-keeper.ts";
 import type { HookRef, HookRun } from "../../state/secret-storage/index.ts";
 import { claimsOfHooks, isAwaited } from "./owned-data.ts";
 import { type HookOutcome, hasSucceeded, type Place, untilOutcome } from "./progress.ts";

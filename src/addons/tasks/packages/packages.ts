@@ -15,7 +15,7 @@ import {
 import type { PackageView } from "../../desired/package-view.ts";
 import type { SourcePackage } from "../../desired/source-packages.ts";
 import type { AddonSnapshot } from "../../desired/source-reader.ts";
-import { AddonIndex } from "../../health/addon-rows.ts";
+import { AddonIndex } from "../../health/readers/addon-rows.ts";
 import type { PackageOffer } from "../../situation/files.ts";
 import { Checks } from "../check/index.ts";
 import { cleanupStep, disposableHooks } from "../hooks/cleanup.ts";

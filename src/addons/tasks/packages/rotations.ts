@@ -6,7 +6,7 @@ import { identityOf } from "../../../kubernetes/manifest/index.ts";
 import { type FieldPath, isSecret, managersOf } from "../../../kubernetes/object/index.ts";
 import type { Term } from "../../../kubernetes/runtime/index.ts";
 import { type Addon, activeOf, Draft, type Situation, type State } from "../../decide/index.ts";
-import { AddonIndex } from "../../health/addon-rows.ts";
+import { AddonIndex } from "../../health/readers/addon-rows.ts";
 import {
   describeField,
   exchanged,

@@ -4,7 +4,7 @@ import type { Engine, SetIdentity } from "../../../engine/index.ts";
 import type { JournalEntry } from "../../../engine/journal/index.ts";
 import type { KubeReader } from "../../../kubernetes/client/index.ts";
 import type { State } from "../../decide/index.ts";
-import type { FailureKeeper } from "../../health/failure-keeper.ts";
+import type { FailureKeeper } from "../../health/actions/failure-keeper.ts";
 import type { PackageRenderSettings } from "../../render/index.ts";
 import type { SetView } from "../../situation/view.ts";
 import type { SetNames } from "../../state/config-maps/identity.ts";

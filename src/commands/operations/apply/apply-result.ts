@@ -163,7 +163,7 @@ function unservedObjects({ engine }: SetParts, { blocked, remarks }: EngineStatu
 
 /** Reports the trials that have failed without a rollback, or cannot go on. */
 function unfinishedTrials(parts: SetParts): readonly ProblemReport[] {
-  return parts.health.trials.reports.flatMap(({ addon, findings }) =>
+  return parts.health.judging.trialReports.flatMap(({ addon, findings }) =>
     findings.map(explainFinding).map(({ title, detail }) => {
       const next = stagesOf(parts).get(addon)?.explanation?.next ?? [];
       return { ...NO_PLACE, addon, message: withCommands(`${title}: ${detail}`, next) };
