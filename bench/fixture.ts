@@ -23,8 +23,12 @@ export interface Fixture {
 export type Access = Pick<Fixture, "home" | "kubeconfigPath">;
 
 /** Runs `measure` on a new control plane. */
-export async function withFixture<T>(measure: (fixture: Fixture) => Promise<T>): Promise<T> {
+export async function withFixture<T>(
+  measure: (fixture: Fixture) => Promise<T>,
+  { controllerManager = true }: { readonly controllerManager?: boolean } = {},
+): Promise<T> {
   const plane = await startControlPlane({
+    controllerManager,
     auditLog: true,
     // Raise the controller manager's rate limit. At the default of 20 requests a second, its work on new Deployments and
     // Services would last well into the next measurement.

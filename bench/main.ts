@@ -22,6 +22,7 @@ import { measureDelivery } from "./parts/delivery.ts";
 import { measureEarlier } from "./parts/earlier.ts";
 import { measureFleet } from "./parts/fleet.ts";
 import { measureGrowth } from "./parts/growth.ts";
+import { measureLargeCluster } from "./parts/large-cluster.ts";
 import { measureLargeCrds } from "./parts/large-crds.ts";
 import { measureMemory } from "./parts/memory.ts";
 import { measureNode } from "./parts/node.ts";
@@ -50,6 +51,7 @@ const GROUPS: readonly {
   { parts: ["push"], measure: measurePush, startsPeers: true },
   { parts: ["commits"], measure: measureCommits },
   { parts: ["growth"], measure: measureGrowth },
+  { parts: ["large-cluster"], measure: measureLargeCluster },
   { parts: ["public-charts"], measure: measurePublicCharts },
   { parts: ["apply"], measure: measurePasses },
   { parts: ["releases"], measure: measureReleases },

@@ -17,6 +17,8 @@ export interface Settings {
   readonly controllers: readonly ContenderId[];
   /** The numbers of add-ons for the "growth" benchmark. */
   readonly growthSizes: readonly number[];
+  /** The numbers of nodes for the "large-cluster" benchmark. */
+  readonly clusterSizes: readonly number[];
   /** The commit of the earlier Keelson release that some benchmarks use as their baseline. */
   readonly earlier: string;
   /** The object counts for the "apply" benchmark. Only `mainSize` is measured with all tools and in all rounds. */
@@ -69,6 +71,7 @@ cores, and the default parts about 100 minutes in all.
   --peers IDS         of ${contenderIds.join(",")} (all but the last)
   --controllers IDS   for the parts controllers*, of ${CONTROLLERS.join(",")} (all)
   --growth-sizes N,…  add-ons, for growth (20,200,2000)
+  --cluster-sizes N,… nodes, for large-cluster (100,1000)
   --earlier COMMIT    the release that earlier, removal and platform-daemon are compared with (${EARLIER})
   --pass-sizes N,…    objects, for apply (500)
   --daemon-sizes N,…  objects, for steady, drift, file and restart (500)
@@ -91,6 +94,7 @@ KEELSON_BENCH_RELEASES names a directory of release manifests, one YAML file per
 const FULL = {
   passSizes: [500],
   growthSizes: [20, 200, 2000],
+  clusterSizes: [100, 1000],
   rounds: 3,
   peerRounds: 2,
   unchangedPasses: 2,
@@ -108,6 +112,7 @@ const FULL = {
 const QUICK = {
   passSizes: [100],
   growthSizes: [2, 20],
+  clusterSizes: [10],
   rounds: 1,
   peerRounds: 1,
   unchangedPasses: 1,
@@ -132,6 +137,7 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
       peers: { type: "string" },
       controllers: { type: "string" },
       "growth-sizes": { type: "string" },
+      "cluster-sizes": { type: "string" },
       earlier: { type: "string" },
       "pass-sizes": { type: "string" },
       "daemon-sizes": { type: "string" },
@@ -158,6 +164,7 @@ export function parseOptions(args: readonly string[], workspace: string): Settin
     peers: words(values.peers, contenderIds) ?? DEFAULT_PEERS,
     controllers: words(values.controllers, CONTROLLERS) ?? CONTROLLERS,
     growthSizes: numbers(values["growth-sizes"]) ?? defaults.growthSizes,
+    clusterSizes: numbers(values["cluster-sizes"]) ?? defaults.clusterSizes,
     earlier: values.earlier ?? EARLIER,
     passSizes,
     mainSize: passSizes.includes(500) ? 500 : (passSizes[0] ?? 0),

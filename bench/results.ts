@@ -6,6 +6,7 @@ export const PAGE_PARTS = [
   "push",
   "commits",
   "growth",
+  "large-cluster",
   "apply",
   "releases",
   "large-crds",

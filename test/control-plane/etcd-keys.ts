@@ -10,8 +10,8 @@ const base64 = (text: string): string => Buffer.from(text).toString("base64");
 const OF_API_SERVER = /^\/registry\/(masterleases\/|peerserverleases\/|leases\/kube-system\/apiserver-)/;
 /** A new kube-controller-manager would wait for this Lease to expire. */
 const CONTROLLER_LEASE = base64("/registry/leases/kube-system/kube-controller-manager");
-/** etcd's limit for one transaction. */
-const MAX_WRITES = 128;
+/** etcd allows 128 writes and 1.5 MiB in one transaction. */
+const MAX_WRITES = 64;
 
 async function post(port: number, path: string, body: object): Promise<unknown> {
   const url = `http://127.0.0.1:${port}/v3/kv/${path}`;
@@ -36,11 +36,15 @@ export async function restoreKeys(port: number, wanted: EtcdKeys): Promise<numbe
   const found = await readKeys(port);
   const added = [...found.keys()].filter((key) => !wanted.has(key) || key === CONTROLLER_LEASE);
   const changed = [...wanted].filter(([key, value]) => found.get(key) !== value && key !== CONTROLLER_LEASE);
+  await writeKeys(port, new Map(changed), added);
+  return added.length + changed.length;
+}
+
+export async function writeKeys(port: number, values: EtcdKeys, deleted: readonly string[]): Promise<void> {
   const writes = [
-    ...added.map((key) => ({ request_delete_range: { key } })),
-    ...changed.map(([key, value]) => ({ request_put: { key, value } })),
+    ...deleted.map((key) => ({ request_delete_range: { key } })),
+    ...[...values].map(([key, value]) => ({ request_put: { key, value } })),
   ];
   for (let at = 0; at < writes.length; at += MAX_WRITES)
     await post(port, "txn", { success: writes.slice(at, at + MAX_WRITES) });
-  return writes.length;
 }
