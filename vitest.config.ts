@@ -48,7 +48,7 @@ const config: ViteUserConfig = defineConfig({
           "ui/**/*.test.ts",
           "bench/*.test.ts",
           "tools/**/*.test.ts",
-          ...suites("features", "life-cycle"),
+          ...suites("features", "life-cycle", "judge"),
         ],
         {
           isolate: false,

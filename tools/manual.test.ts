@@ -12,7 +12,7 @@ import { flagsOf } from "../src/commands/cli/flags/command-flags.ts";
 import * as library from "../src/commands/library/index.ts";
 import { isJsonObject } from "../src/kubernetes/object/index.ts";
 
-const LAST_RELEASE = "f27cacb3";
+const LAST_RELEASE = "8797c117";
 const cwd = join(import.meta.dirname, "..");
 const isShallow = spawnSync("git", ["cat-file", "-e", LAST_RELEASE], { cwd }).status !== 0;
 const current = (path: string) => readFileSync(join(cwd, path), "utf8");

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished } from "vitest";
-import { podsOf } from "../../src/addons/health/workload-pods.ts";
+import { podsOf } from "../../src/addons/health/readers/workload-pods.ts";
 import { KeelsonError } from "../../src/base/errors/index.ts";
 import { readinessIn } from "../../src/engine/index.ts";
 import type { KubeObject } from "../../src/kubernetes/object/index.ts";

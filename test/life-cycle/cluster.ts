@@ -201,10 +201,7 @@ export class Cluster {
           [...state.inventory].flatMap(([each, item]) =>
             live.has(key) && traitOf(core.memberOf(item)?.digest, "beside") === key ? each : [],
           ),
-        successorFailureOf: (name) =>
-          areOverdue && this.#lacksSuccessor(name) ? { reason: "denied", at: 0 } : undefined,
         trialOutlookOf: () => this.trialOutlook,
-        trialFailureOf: (name) => (this.failedTrials.has(name) ? { reason: "it has crashed", at: 0 } : undefined),
         outcomeOf: (key) => (isPaused(situation, key) || this.isHeld(situation, key) ? "stays" : "due"),
         stampOn: (key) => live.get(key)?.stamp,
         labelledAs: (name) => [...live].filter(([, { label }]) => label === name).map(([key]) => key),
@@ -213,7 +210,7 @@ export class Cluster {
           const result = this.checks.get(check.addon);
           return result?.id === idOf(check) ? result : undefined;
         },
-        healthOf: (name, revision) => this.#healthOf(name, revision, areOverdue),
+        rulingOn: (name, revision) => this.#rulingOn(name, revision, areOverdue),
       },
     };
     return situation;
@@ -239,7 +236,19 @@ export class Cluster {
     );
   }
 
-  #healthOf(name: string, revision: number, areOverdue: boolean): ReturnType<core.ClusterView["healthOf"]> {
+  #rulingOn(name: string, revision: number, areOverdue: boolean): core.Ruling {
+    const found = this.#healthOf(name, revision, areOverdue);
+    const health = found === "failed" ? "unknown" : found;
+    const addon = this.state.addons.get(name);
+    const failure = { reason: "it has failed", at: 0 };
+    const isStaged = addon !== undefined && core.activeOf(addon).isStaged === true;
+    if (isStaged && this.failedTrials.has(name)) return { health, rollback: { failure, to: "healthy" } };
+    if (areOverdue && addon?.displaced !== undefined && this.#lacksSuccessor(name))
+      return { health, rollback: { failure, to: "displaced" } };
+    return found === "failed" ? { health, rollback: { failure, to: "healthy" } } : { health };
+  }
+
+  #healthOf(name: string, revision: number, areOverdue: boolean): core.Ruling["health"] | "failed" {
     const entry = this.state.addons.get(name)?.history.at(-1);
     if (entry?.revision !== revision) return "unknown";
     if (this.lapsed.has(name)) return "lapsed";

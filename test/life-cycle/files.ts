@@ -185,7 +185,7 @@ export const overridesOf: NonNullable<core.Situation["overridesOf"]> = (override
 /** The value of a manifest with the trait `first` stands for its Pod template. */
 export const stagedOf: NonNullable<core.Situation["stagedOf"]> = (_, member, running) => {
   const templateOf = ({ digest }: core.Member): string => digest.split(",")[0]!;
-  const stagedFrom = running.stagedFrom ?? templateOf(running);
+  const stagedFrom = running === undefined ? core.UNKNOWN_TEMPLATE : (running.stagedFrom ?? templateOf(running));
   const isTried = member.isUnread !== true && hasTrait(member.digest, "first") && templateOf(member) !== stagedFrom;
   return isTried ? { ...member, digest: `${member.digest},staged`, stagedFrom } : undefined;
 };

@@ -5,8 +5,6 @@ import { createRequire } from "node:module";
 import { buildSync } from "esbuild";
 import type { play } from "./history.ts";
 
-const CORE = "src/addons/decide";
-
 /** Has the seed of a history that fails for each mutant. `tools/life-cycle --rules` writes it. */
 export const RECORD = "test/life-cycle/mutants.json";
 
@@ -22,13 +20,13 @@ function resultsIn(file: string): Map<string, string[]> {
   return new Map([...signatures].map(([, name, type]) => [name!, resultsOf(type)]));
 }
 
-/** Bundles the generator with a core in which each function can be replaced. */
-export function buildMutants(): {
-  mutants: string[];
-  playWith: (mutant: string, seed: number) => ReturnType<typeof play>;
-} {
+/** Bundles a generator with a core in which each function can be replaced. */
+export function buildMutants<Play extends (seed: number) => unknown = typeof play>(
+  core = "src/addons/decide",
+  generator = "test/life-cycle/history.ts",
+): { mutants: string[]; playWith: (mutant: string, seed: number) => ReturnType<Play> } {
   const { outputFiles } = buildSync({
-    entryPoints: ["test/life-cycle/history.ts"],
+    entryPoints: [generator],
     bundle: true,
     write: false,
     platform: "node",
@@ -40,17 +38,17 @@ export function buildMutants(): {
   // esbuild begins the code of each file with its path, and appends a number to a name that is taken.
   const parts = outputFiles[0]!.text.split(/^(?=\/\/ \S+\.ts$)/m).map((part) => {
     const file = /^\/\/ (\S+)/.exec(part)?.[1];
-    if (!file?.startsWith(CORE)) return part;
+    if (!file?.startsWith(core)) return part;
     const results = resultsIn(file);
     return part.replace(/^function ([A-Za-z]+)\d*\([\s\S]*?\) \{$/gm, (head, name: string) => {
       const switches = results.get(name)!.map((result) => {
-        const index = mutants.push(`${file.slice(CORE.length + 1, -3)}/${name}: ${result}`) - 1;
+        const index = mutants.push(`${file.slice(core.length + 1, -3)}/${name}: ${result}`) - 1;
         return `if (switchedOff.index === ${index}) return ${result};`;
       });
       return head + switches.join("");
     });
   });
-  const module = { exports: {} as { play: typeof play } };
+  const module = { exports: {} as { play: (seed: number) => ReturnType<Play> } };
   const switchedOff = { index: -1 };
   new Function("module", "require", "switchedOff", parts.join(""))(module, createRequire(import.meta.url), switchedOff);
   const playWith = (mutant: string, seed: number) => {

@@ -1,6 +1,6 @@
 // Trials on one node with their real time limits, on a virtual clock.
 import { describe, expect, it } from "vitest";
-import { AGENT, PODS } from "../integration/addon-fixture/agent-nodes.ts";
+import { AGENT } from "../integration/addon-fixture/agent-nodes.ts";
 import { IS_NIGHTLY } from "../nightly.ts";
 import { configMap, filesOf, host, machine, now, withCluster } from "./agent-cluster.ts";
 import { hasCommit, LAST_RELEASE } from "./machine/earlier-build.ts";
@@ -38,11 +38,10 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
 
         await cluster.endsWith("2");
         expect(await hasOld()).toBe(false);
-        expect(nodes.others.map(({ spec }) => `${spec.nodeName} ${spec.containers[0].image}`)).toEqual([
-          "n3 agent:1",
-          "n3 agent:2",
-          "n3 agent:2",
-        ]);
+        expect(nodes.others.map(({ spec }) => `${spec.nodeName} ${spec.containers[0].image}`).join()).toBe(
+          Array(3).fill("n1 keelson,n3 keelson").join(),
+        );
+        expect((await nodes.send("GET", "/api/v1/namespaces/keelson-system/services")).items).toEqual([]);
         expect((await cluster.keelson("wait", "--timeout=5s")).code).toBe(0);
         expect(JSON.parse((await cluster.keelson("status", "-o", "json")).out).revision).toBe(2);
       },
@@ -55,6 +54,8 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
     ["crash-40", /has crashed/],
     ["offline-0", /the network is broken: a new Pod got no address within 1m/],
     ["offline-30", /the network is broken/],
+    ["no-routes", /a new Pod cannot reach a Pod on another node by its address, nor through a new Service/],
+    ["no-proxy", /a new Pod cannot reach a Pod on another node through a new Service, nor by that Service's name/],
   ])("rolls %s back from its one node", (tag, reason) =>
     withCluster({ isPackage: tag.includes("0") }, async (cluster) => {
       cluster.write(tag);
@@ -70,7 +71,7 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
     }),
   );
 
-  it.each(["2", "crash-20", "offline-0"])("survives a kill after any write with %s", async (tag) => {
+  it.each(["2", "crash-20", "no-routes"])("survives a kill after any write with %s", async (tag) => {
     for (let writes = 1, wasKilled = true; wasKilled; writes += IS_NIGHTLY ? 1 : 17)
       await withCluster({}, async (cluster) => {
         cluster.killAfter(writes);
@@ -130,14 +131,17 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
       await cluster.runs("1,1,2,1");
       await cluster.keelson("retry", "net", "--skip-check");
       expect(await cluster.runs("2,2,2,2")).toBeLessThan(30);
-      cluster.write("3");
-      await cluster.endsWith("3");
+      await cluster.pass(30);
+      // A revert has no trial, but the version that it has undone does.
+      cluster.write("1");
+      expect(await cluster.runs("1,1,1,1")).toBeLessThan(30);
+      await cluster.pass(30);
 
       cluster.write("2");
 
-      await cluster.runs("3,3,2,3");
+      await cluster.runs("1,1,2,1");
       await cluster.pass(45);
-      expect(cluster.nodes.tags).toBe("3,3,2,3");
+      expect(cluster.nodes.tags).toBe("1,1,2,1");
     }));
 
   it("passes to a newer version on the same node, and ends with a revert", () =>
@@ -244,6 +248,107 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
       await cluster.endsWith("2");
     }));
 
+  it.each([
+    ["its image cannot be pulled", { hasOwnImage: false }, "on node n1, a test Pod did not run: ErrImagePull"],
+    [
+      "a policy denies everything",
+      { failingWays: ["address", "service", "name"] },
+      "none passed before the replacement",
+    ],
+  ])("tests only for an address if %s, and says so", (_, conditions, why) =>
+    withCluster({}, async (cluster) => {
+      Object.assign(cluster.nodes, conditions);
+      cluster.write("2");
+      await cluster.runs("1,1,2,1");
+      expect(await cluster.status()).toContain(`No traffic was tested: ${why}`);
+      await cluster.endsWith("2");
+
+      cluster.write("offline-0");
+      await cluster.runs("2,2,offline-0,2");
+      await cluster.endsWith("2");
+    }),
+  );
+
+  it("counts no way that failed before", () =>
+    withCluster({}, async (cluster) => {
+      cluster.nodes.failingWays = ["name"];
+      cluster.write("2");
+
+      await cluster.endsWith("2");
+    }));
+
+  it.each([
+    ["a way fails on all nodes", { failingWays: ["name"] }, "neither can one on a node with the earlier version"],
+    ["its Pods do not start", { hasOwnImage: false }, "a test Pod did not run"],
+  ])("repeats its test for ten minutes if %s after the replacement", async (_, conditions, why) => {
+    for (const minutes of [4, 13])
+      await withCluster({}, async (cluster) => {
+        cluster.write("2");
+        await cluster.runs("1,1,2,1");
+        Object.assign(cluster.nodes, conditions);
+        await cluster.pass(60 * minutes);
+        expect(await cluster.status()).toContain(why);
+        expect(cluster.nodes.reachedBy("2")).toEqual(["n3"]);
+        Object.assign(cluster.nodes, { failingWays: [], hasOwnImage: true });
+
+        await cluster.endsWith(minutes < 10 ? "2" : "1");
+      });
+  });
+
+  it("repeats a test whose other node goes away", () =>
+    withCluster({}, async (cluster) => {
+      const { nodes } = cluster;
+      cluster.write("2");
+      await cluster.runs("1,1,2,1");
+      nodes.failingWays = ["address"];
+      await cluster.until("the client runs", () => nodes.others.length === 4);
+      await nodes.remove("n1");
+      nodes.failingWays = [];
+
+      await cluster.endsWith("2");
+    }));
+
+  it("avoids a node with a taint", () =>
+    withCluster({}, async (cluster) => {
+      const taints = [{ key: "karpenter.sh/disrupted", effect: "NoSchedule" }];
+      await cluster.nodes.send("PATCH", "/api/v1/nodes/n3", { spec: { taints } });
+      cluster.write("2");
+
+      await cluster.runs("1,1,1,2");
+    }));
+
+  it.each([false, true])("goes on where it was if the state is lost (package: %s)", (isPackage) =>
+    withCluster({ isPackage }, async (cluster) => {
+      const { nodes } = cluster;
+      cluster.write("no-routes");
+      await cluster.runs("1,1,no-routes,1");
+      await cluster.stop();
+      for (const kind of ["configmaps", "secrets"])
+        await nodes.send("DELETE", `/api/v1/namespaces/keelson-system/${kind}`);
+      cluster.start();
+
+      await cluster.pass(240);
+
+      expect([nodes.reachedBy("no-routes"), await cluster.strategy()]).toEqual([["n3"], "OnDelete"]);
+      expect(await cluster.status()).toMatch(/cannot reach a Pod on another node.* because it has no earlier version/);
+    }),
+  );
+
+  it("prints the way on if its package becomes Unmanaged", () =>
+    withCluster({ isPackage: true }, async (cluster) => {
+      cluster.write("2");
+      await cluster.runs("1,1,2,1");
+      const descriptor = JSON.parse(filesOf("2", { isPackage: true })["net/keelson.yaml"]!);
+      machine.write(
+        "/addons/net/keelson.yaml",
+        JSON.stringify({ ...descriptor, spec: { ...descriptor.spec, mode: "Unmanaged" } }),
+      );
+      await cluster.pass(90);
+
+      expect([cluster.nodes.tags, await cluster.strategy()]).toEqual(["1,1,2,1", "OnDelete"]);
+      expect(await cluster.status()).toMatch(/keeps the strategy OnDelete.* kubectl patch daemonset agent -n default/);
+    }));
+
   it("tests no network of a DaemonSet that has a Pod network", () =>
     withCluster({ pod: {} }, async (cluster) => {
       cluster.write("2");
@@ -315,23 +420,23 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
       expect(said.at(-1)).toContain("(2,2,2,2)");
     }));
 
-  it.skipIf(!hasCommit(LAST_RELEASE)).each([false, true])(
-    "stays stopped under a leader without trials (package: %s)",
-    (isPackage) =>
-      withCluster({ isPackage }, async (cluster) => {
-        cluster.write("2");
-        await cluster.runs("1,1,2,1");
+  it.skipIf(!hasCommit(LAST_RELEASE)).each([
+    ["2", "2", true],
+    ["2", "2", false],
+    ["crash-50", "1", true],
+  ])("of %s goes on under the last release and after it, and ends with %s (package: %s)", (tag, last, isPackage) =>
+    withCluster({ isPackage, annotations: { "keelson.dev/first-node": "2m" } }, async (cluster) => {
+      cluster.write(tag);
+      await cluster.runs(`1,1,${tag},1`);
+      for (const program of [machine.programAt(LAST_RELEASE), undefined]) {
         await cluster.stop();
-        cluster.start({}, machine.programAt(LAST_RELEASE));
-        await cluster.nodes.send("PATCH", AGENT, { spec: { template: { spec: { hostNetwork: false } } } });
-        await cluster.pass(120);
-        expect([cluster.nodes.tags, await cluster.strategy()]).toEqual(["1,1,2,1", "OnDelete"]);
-        expect((await cluster.nodes.send("GET", AGENT)).spec.template.spec.hostNetwork).toBe(true);
-        await cluster.stop();
-        cluster.start();
+        cluster.start({}, program);
+        await cluster.pass(20);
+        expect([cluster.nodes.tags, await cluster.strategy()]).toEqual([`1,1,${tag},1`, "OnDelete"]);
+      }
 
-        await cluster.endsWith("2");
-        expect((await cluster.nodes.send("GET", PODS)).items).toHaveLength(4);
-      }),
+      await cluster.endsWith(last);
+      expect(cluster.nodes.started).toHaveLength(tag === last ? 8 : 6);
+    }),
   );
 });

@@ -2,6 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { AGENT, agent, PODS } from "../integration/addon-fixture/agent-nodes.ts";
 import { configMap, machine, withCluster } from "./agent-cluster.ts";
+import { hasCommit, LAST_RELEASE } from "./machine/earlier-build.ts";
 
 const NO_TRIAL = { "keelson.dev/first-node": "0" };
 
@@ -35,6 +36,70 @@ describe("an upgrade", { timeout: 120_000 }, () => {
       1,
     );
   });
+
+  it.each([
+    ["2", "2"],
+    ["unready", "1"],
+  ])("to %s ends with %s while nodes join and reboot, and their Pods exit", (tag, last) =>
+    withCluster({ pod: {}, annotations: { ...NO_TRIAL, "keelson.dev/rollback-after": "1m" } }, async (cluster) => {
+      const { nodes } = cluster;
+      cluster.write(tag);
+      await cluster.pass(20);
+      for (let at = 0; at < 24; at++) {
+        await nodes.add(`new-${at}`);
+        if (at > 2) await nodes.remove(`new-${at - 3}`);
+        if (at === 6 || at === 9) nodes.reboot(`n${at / 3}`);
+        await cluster.pass(7);
+      }
+
+      expect(nodes.reachedBy("1").some((node) => node.startsWith("new"))).toBe(last === "1");
+      await cluster.endsWith(last);
+    }),
+  );
+
+  it("fails if it leaves a Service without Pods, and not if another template matches", () => {
+    const service = (app: string) => ({
+      ...configMap("s"),
+      kind: "Service",
+      spec: { selector: { app }, ports: [{ port: 53 }] },
+    });
+    const idle = { ...agent("1", {}, {}), kind: "Deployment", metadata: { name: "idle", namespace: "default" } };
+    const spec = JSON.parse(JSON.stringify({ ...idle.spec, replicas: 0 }).replaceAll('"agent"', '"idle"'));
+    const release = (app: string) => ({ annotations: NO_TRIAL, pod: {}, others: [service(app), { ...idle, spec }] });
+    return withCluster(
+      release("agent"),
+      async (cluster) => {
+        const status = { observedGeneration: 1, conditions: [{ type: "Available", status: "True" }] };
+        await cluster.nodes.send("PATCH", "/apis/apps/v1/namespaces/default/deployments/idle/status", { status });
+        cluster.write("1", release("typo"));
+        await cluster.pass(15);
+        expect(await cluster.status()).toContain("Service default/s no longer selects any Pod");
+
+        cluster.write("1", release("idle"));
+        await cluster.pass(15);
+        expect(await cluster.status()).not.toContain("no longer selects");
+      },
+      1,
+    );
+  });
+
+  it.skipIf(!hasCommit(LAST_RELEASE))("keeps its failure under the last release and after it", () =>
+    withCluster(
+      { annotations: NO_TRIAL, pod: {} },
+      async (cluster) => {
+        cluster.write("crash-30");
+        await cluster.pass(85);
+
+        for (const program of [machine.programAt(LAST_RELEASE), undefined]) {
+          await cluster.stop();
+          cluster.start({}, program);
+          await cluster.pass(8);
+          expect(await cluster.status()).toContain("The new Pods of DaemonSet default/agent have crashed");
+        }
+      },
+      1,
+    ),
+  );
 
   it("is unproven once it has added or deleted an optional ConfigMap, until a Pod starts", () => {
     const envFrom = [{ configMapRef: { name: "extra", optional: true } }];

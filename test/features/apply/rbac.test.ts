@@ -83,15 +83,15 @@ it("grants writes only in the objects' namespaces, and delete only for prunable 
 });
 
 it.each([
-  ["StatefulSet", "Reconcile", [], ["a pods delete", "a pods list"]],
-  ["StatefulSet", "EnsureExists", [], ["a pods list"]],
-  ["DaemonSet", "Reconcile", [], ["a pods list", "a controllerrevisions.apps list"]],
-  ["Deployment", "Reconcile", ["--rollback-after=5m"], ["a pods list", "a pods/log get"]],
+  ["StatefulSet", "Reconcile", [], ["a pods delete", "a pods list", "a pods watch"]],
+  ["StatefulSet", "EnsureExists", [], ["a pods list", "a pods watch"]],
+  ["DaemonSet", "Reconcile", [], ["a pods list", "a pods watch", "a controllerrevisions.apps list"]],
+  ["Deployment", "Reconcile", ["--rollback-after=5m"], ["a pods list", "a pods watch", "a pods/log get"]],
   [
     "DaemonSet",
     "Reconcile",
     ["--rollback-after=5m"],
-    ["a pods list", "a pods/log get", "a controllerrevisions.apps list"],
+    ["a pods list", "a pods watch", "a pods/log get", "a controllerrevisions.apps list"],
   ],
 ])("gives for the Pods of a %s in mode %s with %j: %j", async (kind, mode, flags, expected) => {
   const rows = rowsOf(await rbacOf([{ apiVersion: "apps/v1", kind, namespace: "a", mode }], ...TABLE, ...flags));
@@ -104,11 +104,16 @@ it("lets Keelson list the Pods and Nodes of a DaemonSet on the host network", as
 
   const rows = rowsOf(await rbacOf([{ apiVersion: "apps/v1", kind: "DaemonSet", namespace: "a", more }], ...TABLE));
 
-  expect(rows).toEqual(expect.arrayContaining(["a pods list", "a controllerrevisions.apps list", "* nodes list"]));
+  expect(rows).toEqual(
+    expect.arrayContaining(["a pods list", "a pods watch", "a controllerrevisions.apps list", "* nodes list"]),
+  );
 });
 
 it.each([
-  [["--rollback-after=5m"], ["* pods list", "* controllerrevisions.apps list", "* daemonsets.apps list"]],
+  [
+    ["--rollback-after=5m"],
+    ["* pods list", "* pods watch", "* controllerrevisions.apps list", "* daemonsets.apps list"],
+  ],
   [[], []],
 ])("gives for the DaemonSets of an operator with %j: %j", async (flags, expected) => {
   const names = { kind: "Net", plural: "nets" };

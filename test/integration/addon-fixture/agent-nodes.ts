@@ -1,5 +1,6 @@
 // The kubelets of nodes that run the DaemonSet `agent`. Its image tag says how a Pod behaves:
 // `crash-N` exits after N seconds, `unready` never becomes ready, and `offline-N` takes the node's network away after N seconds.
+// With `no-routes`, the node's Pods reach none on other nodes, and with `no-proxy`, they reach no new Service.
 import { createHash } from "node:crypto";
 import type { KubeClient } from "../../../src/kubernetes/client/index.ts";
 import type { KubeObject } from "../../../src/kubernetes/object/index.ts";
@@ -9,6 +10,7 @@ export const AGENT = "/apis/apps/v1/namespaces/default/daemonsets/agent";
 export const PODS = "/api/v1/namespaces/default/pods";
 const NODES = "/api/v1/nodes";
 const RESTART_MS = 10_000;
+const NODE_STARTS_MS = 5_000;
 const HEARTBEAT_MS = 20_000;
 
 export function agent(
@@ -28,6 +30,7 @@ export function agent(
 
 const time = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, "");
 const tagOf = ({ spec }: Live): string => spec.containers[0].image.split(":")[1];
+const pathOf = ({ metadata }: Live): string => `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`;
 const isAgent = ({ metadata }: Live): boolean => metadata.labels?.app === "agent";
 const isReady = ({ status }: Live): boolean => status?.conditions?.[0]?.status === "True";
 const nodeOf = ({ spec }: Live): string =>
@@ -54,6 +57,11 @@ export class AgentNodes {
   readonly started: (readonly [tag: string, node: string])[] = [];
   /** Whether any new Pod can get an address. */
   hasNetwork = true;
+  /** The ways that fail on all nodes, and whether the nodes can get Keelson's image. */
+  failingWays: readonly string[] = [];
+  hasOwnImage = true;
+  /** By node: when it has joined or rebooted since the start. Its Pods then exit twice, until its network works. */
+  readonly starts: Map<string, number> = new Map();
   pods: readonly Live[] = [];
   readonly #client: KubeClient;
   readonly #options: AgentNodesOptions;
@@ -89,6 +97,16 @@ export class AgentNodes {
     }
   }
 
+  async add(name: string): Promise<void> {
+    this.names.add(name);
+    this.starts.set(name, this.#options.now());
+    await this.send("POST", NODES, { metadata: { name } });
+  }
+
+  reboot(name: string): void {
+    this.starts.set(name, this.#options.now());
+  }
+
   async remove(name: string): Promise<void> {
     this.names.delete(name);
     await this.send("DELETE", `${NODES}/${name}`);
@@ -105,18 +123,22 @@ export class AgentNodes {
         lastTransitionTime: time(since ?? 0),
         lastHeartbeatTime,
       };
-      await this.#report(`${NODES}/${name}`, name, { conditions: [ready] });
+      await this.#report(`${NODES}/${name}`, name, {
+        conditions: [ready],
+        nodeInfo: { bootID: `${this.starts.get(name) ?? 0}` },
+      });
     }
-    this.pods = (await this.send("GET", PODS)).items;
+    // Keelson's own Pod has the name of a node.
+    this.pods = (await this.send("GET", "/api/v1/pods")).items.filter(
+      ({ metadata }: Live) => !/^n\d+$/.test(metadata.name),
+    );
     for (const pod of this.pods.filter(({ metadata }) => !this.#seenAt.has(metadata.uid))) {
       this.#seenAt.set(pod.metadata.uid, now);
       if (isAgent(pod)) this.started.push([tagOf(pod), nodeOf(pod)]);
       else this.others.push(pod);
     }
     // A Pod may be deleted at any moment.
-    await Promise.allSettled(
-      this.pods.map((pod) => this.#report(`${PODS}/${pod.metadata.name}`, pod.metadata.uid, this.#statusOf(pod))),
-    );
+    await Promise.allSettled(this.pods.map((pod) => this.#report(pathOf(pod), pod.metadata.uid, this.#statusOf(pod))));
     const daemonSet = this.#options.isController && (await this.send("GET", AGENT).catch(() => undefined));
     if (daemonSet) await this.#control(daemonSet);
   }
@@ -131,8 +153,11 @@ export class AgentNodes {
       1_000 * Number(new RegExp(`${word}-(\\d+)`).exec(tagOf(of))?.[1] ?? Infinity);
     const own = this.pods.find((each) => isAgent(each) && nodeOf(each) === nodeOf(pod));
     const isOnline = this.hasNetwork && own !== undefined && this.#ageOf(own) < secondsIn(own, "offline");
-    if (!isAgent(pod)) return isOnline ? { podIP: "10.0.0.1" } : {};
+    if (!isAgent(pod)) return isOnline ? { podIP: "10.0.0.1", ...this.#statusOfTest(pod, tagOf(own)) } : {};
     const createdAt = now() - this.#ageOf(pod);
+    const nodeStart = this.starts.get(nodeOf(pod)) ?? -Infinity;
+    if (createdAt < nodeStart + NODE_STARTS_MS && tagOf(pod) !== "unready")
+      return this.#statusAfterStart(pod, Math.max(createdAt, nodeStart));
     const livesMs = secondsIn(pod, "crash");
     const restartCount = Math.floor(this.#ageOf(pod) / (livesMs + RESTART_MS));
     const startOf = (run: number) => createdAt + (run && run * (livesMs + RESTART_MS));
@@ -164,6 +189,41 @@ export class AgentNodes {
         },
       ],
     };
+  }
+
+  /** Two runs of four seconds end with an error, and the third is ready after four more. */
+  #statusAfterStart(pod: Live, since: number): object {
+    const exits = Math.min(2, Math.floor((this.#options.now() - since) / 4_000));
+    const ready = this.#options.now() >= since + 12_000;
+    const at = (runs: number) => time(since + 4_000 * runs);
+    const terminated = exits === 0 ? undefined : { exitCode: 1, startedAt: at(exits - 1), finishedAt: at(exits) };
+    const container = { name: "c", image: pod.spec.containers[0].image, imageID: "", ready, restartCount: exits };
+    return {
+      phase: "Running",
+      conditions: [{ type: "Ready", status: ready ? "True" : "False", lastTransitionTime: at(ready ? 3 : 0) }],
+      containerStatuses: [{ ...container, state: { running: { startedAt: at(exits) } }, lastState: { terminated } }],
+    };
+  }
+
+  /** What the programs of a traffic test do on a node whose agent has this tag. */
+  #statusOfTest(pod: Live, tag: string): object {
+    const variables = Object.fromEntries(
+      pod.spec.containers[0].env?.map(({ name, value }: Live) => [name, value]) ?? [],
+    );
+    const withState = (phase: string, state: object) => ({
+      phase,
+      conditions: [{ type: "Ready", status: "running" in state ? "True" : "False" }],
+      containerStatuses: [{ name: "test", image: "", imageID: "", ready: "running" in state, restartCount: 0, state }],
+    });
+    if (variables.TOKEN === undefined) return {};
+    if (!this.hasOwnImage) return withState("Pending", { waiting: { reason: "ErrImagePull", message: "no registry" } });
+    const ways = Object.keys(JSON.parse(variables.HOSTS ?? "{}"));
+    const failing = { "no-routes": ways, "no-proxy": ["service", "name"] }[tag] ?? this.failingWays;
+    const reached = ways.filter((way) => !failing.includes(way));
+    const isOver = ways.length > 0 && (reached.length === ways.length || this.#ageOf(pod) >= 1_000 * variables.SECONDS);
+    return isOver
+      ? withState("Succeeded", { terminated: { exitCode: 0, message: JSON.stringify(reached) } })
+      : withState("Running", { running: {} });
   }
 
   async #control({ spec, metadata }: Live): Promise<void> {
@@ -203,7 +263,7 @@ export class AgentNodes {
 
   async #report(path: string, id: string, status: object): Promise<void> {
     if (this.#reported.get(id) === JSON.stringify(status)) return;
-    await this.send("PATCH", `${path}/status`, { ...(path.startsWith(PODS) && { metadata: { uid: id } }), status });
+    await this.send("PATCH", `${path}/status`, { ...(path.includes("/pods/") && { metadata: { uid: id } }), status });
     this.#reported.set(id, JSON.stringify(status));
   }
 }

@@ -55,6 +55,14 @@ export const TRIAL_SCENARIOS: Record<string, Scenario> = {
     stage.install(chart({ [deploy]: "5,first", [cm]: "1" }));
     runs("5,first");
     cluster.trialOutlook = { kind: "possible" };
+
+    stage.install(files("6"));
+    pass(stage);
+    stage.install(chart({ [deploy]: "5,first", [cm]: "1" }));
+    runs("5,first");
+    stage.install(files("6"));
+    runs("6,first,staged");
+    pass(stage);
   },
 
   "a trial outlasts an error in its file, and keeps the version that the other nodes run": (stage) => {

@@ -6,7 +6,7 @@ import { ENTRY, loadProgram, type Program } from "./machine.ts";
 /** A release with an earlier format of the state. */
 export const PREVIOUS_RELEASE = "1492bd9";
 /** The last release. It may lead during a rolling upgrade. */
-export const LAST_RELEASE = "f27cacb3";
+export const LAST_RELEASE = "8797c117";
 const CACHE = "node_modules/.cache";
 const TAR_READER = "src/addons/source/tar.ts";
 

@@ -1,0 +1,36 @@
+import { readFileSync } from "node:fs";
+import { describe, expect, it } from "vitest";
+import { IS_NIGHTLY } from "../nightly.ts";
+import { TEST_SEED } from "../seed.ts";
+import { play } from "./history.ts";
+import { buildJudgeMutants, RECORD } from "./mutants.ts";
+import { UNDECIDABLE } from "./truth.ts";
+
+const HISTORIES = IS_NIGHTLY ? 10_000 : 150;
+
+describe("the judge", { timeout: IS_NIGHTLY ? 1_800_000 : 180_000 }, () => {
+  it(`blames no good version and passes no bad one in ${HISTORIES} random histories`, () => {
+    const results = Array.from({ length: HISTORIES }, (_, at) => ({ seed: TEST_SEED + at, ...play(TEST_SEED + at) }));
+
+    const wrong = results.filter(({ kind }) => kind === "wrong");
+
+    expect(wrong.map(({ seed, what }) => `tools/judge --show ${seed}: ${what}`)).toEqual([]);
+    expect(results.filter(({ kind }) => kind === "undecidable").length).toBeLessThan(HISTORIES / 6);
+  });
+
+  it("gets a history wrong without any one of the rules that the generator plays", () => {
+    const { mutants, isNoticed } = buildJudgeMutants();
+    const record: Record<string, number | null> = JSON.parse(readFileSync(RECORD, "utf8"));
+    const played = Object.entries(record).filter(([, seed]) => seed !== null);
+
+    expect(Object.keys(record), "run tools/judge --rules").toEqual(mutants.sort());
+    expect(played.filter(([mutant, seed]) => !isNoticed(mutant, seed!))).toEqual([]);
+    expect([...new Set(played.map(([, seed]) => seed!))].filter((seed) => isNoticed("none", seed))).toEqual([]);
+  });
+
+  it("has each cause that it cannot tell in the manual", () => {
+    const page = readFileSync("docs/reference/verdicts.md", "utf8");
+
+    expect(Object.values(UNDECIDABLE).filter((cause) => !page.includes(`| ${cause} |`))).toEqual([]);
+  });
+});
