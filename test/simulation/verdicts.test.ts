@@ -69,7 +69,12 @@ describe("an upgrade", { timeout: 120_000 }, () => {
     return withCluster(
       release("agent"),
       async (cluster) => {
-        const status = { observedGeneration: 1, conditions: [{ type: "Available", status: "True" }] };
+        const conditions = ["Available", "Progressing"].map((type) => ({
+          type,
+          status: "True",
+          reason: "NewReplicaSetAvailable",
+        }));
+        const status = { observedGeneration: 1, conditions };
         await cluster.nodes.send("PATCH", "/apis/apps/v1/namespaces/default/deployments/idle/status", { status });
         cluster.write("1", release("typo"));
         await cluster.pass(15);

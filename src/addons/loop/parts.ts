@@ -263,7 +263,7 @@ export class SetParts {
         view: this.view,
         packages: this.packages,
         failures,
-        host: this.#options.node,
+        host: this.#options.host,
         isWebhookDown: () => isFromSilentWebhook(this.keeper.writeFailure),
         isDaemon: mode === "daemon",
         isPartial: prune.isPartial === true,

@@ -25,6 +25,8 @@ export interface SetOptions {
   readonly set: string;
   /** `--environment`. Default: the environment that is stored in the cluster. */
   readonly environment?: readonly string[] | undefined;
+  /** The host or Pod in which this process runs. */
+  readonly host?: string | undefined;
   /** The host or Pod whose directory is the source. Omitted without leader election. */
   readonly node?: string | undefined;
   readonly isPod?: boolean | undefined;

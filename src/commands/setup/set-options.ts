@@ -32,16 +32,14 @@ export function setOptions(
   };
 }
 
-/** The name of this host or Pod, by which Keelson compares its files with those of others. None without leader election. */
+/** The name of this host or Pod. Only with leader election does Keelson compare its files with those of others. */
 function nodeOf(
   { leaderElect, hostname: name }: Settings,
   { environment }: Pick<OperationIo, "environment">,
-): Pick<SetOptions, "node" | "isPod"> {
-  if (leaderElect === "always") return {};
-  return {
-    node: name === "" ? hostname() : name,
-    isPod: leaderElect === "lease" && Boolean(environment.KUBERNETES_SERVICE_HOST),
-  };
+): Pick<SetOptions, "host" | "node" | "isPod"> {
+  const host = name === "" ? hostname() : name;
+  if (leaderElect === "always") return { host };
+  return { host, node: host, isPod: leaderElect === "lease" && Boolean(environment.KUBERNETES_SERVICE_HOST) };
 }
 
 /** Keelson's name and version, for the tooling annotation of an ApplySet parent. */
