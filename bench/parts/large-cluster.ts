@@ -51,7 +51,8 @@ export async function measureLargeCluster(settings: Settings): Promise<readonly 
 
 /** The targets are for 1,000 nodes. */
 function figuresOf(samples: readonly Costs[], sizes: readonly number[]): readonly Figure[] {
-  const [small, large] = [samples[sizes.indexOf(100)], samples[sizes.indexOf(1_000)]];
+  const small = samples[sizes.indexOf(100)];
+  const large = samples[sizes.indexOf(1_000)];
   if (small === undefined || large === undefined) return [];
   const read = (costs: Costs, phase: string): number => costs.get(phase)?.readMegabytes ?? Number.NaN;
   const peak = Math.max(...large.values().map(({ peakMegabytes }) => peakMegabytes));
@@ -131,7 +132,9 @@ function phasesOf({ client }: Fixture, nodes: ManyNodes, directory: string): rea
 
 async function measurePhase({ name, begin, step, isOver }: Phase, nodes: ManyNodes, daemon: Daemon): Promise<Cost> {
   const bytesRead = (): number => Number(/rchar: (\d+)/.exec(readFileSync(`/proc/${daemon.pid}/io`, "utf8"))?.[1]);
-  const [bytes, cpuSeconds, startedAt] = [bytesRead(), daemon.cpuSeconds(), performance.now()];
+  const bytes = bytesRead();
+  const cpuSeconds = daemon.cpuSeconds();
+  const startedAt = performance.now();
   const seconds = (): number => (performance.now() - startedAt) / 1_000;
   // This resets the peak of resident memory.
   writeFileSync(`/proc/${daemon.pid}/clear_refs`, "5");
