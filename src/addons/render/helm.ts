@@ -193,6 +193,17 @@ export async function loadChart({ chart: written, tree }: ChartPackage, workspac
   return { chart: chartVersionOf(files.get("Chart.yaml")), base: path, files };
 }
 
+/** The text of a values file for Helm. */
+export function valuesText(values: JsonObject): string {
+  // Escape control characters and Unicode line separators. Helm parses this JSON as YAML, which would reject or alter them.
+  const json = stringifyJson(values).replace(
+    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  // Before 4.3, Helm drops a last line without a line break if its length is a multiple of 4,096 (helm/helm#32506).
+  return `${json}\n`;
+}
+
 /**
  * Writes the chart and its values to the workspace, and returns the arguments for Helm. The values are passed in a file,
  * because other processes can read command-line arguments.
@@ -212,14 +223,9 @@ export async function placeInput(
   const validates = descriptor.spec.schemaValidation !== "Skip" && (await mayValidate(files, isOffline));
   if (archive === undefined) for (const [path, content] of files) await workspace.write(`chart/${path}`, content);
   workspace.secrets.addValues(values);
-  // Escape control characters and Unicode line separators. Helm parses this JSON as YAML, which would reject or alter them.
-  const json = stringifyJson(values).replace(
-    /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
   return [
     ...["template", name, archive === undefined ? "./chart" : await workspace.write("chart.tgz", archive)],
-    ...[`--namespace=${namespace}`, `--values=${await workspace.write("values.json", json)}`],
+    ...[`--namespace=${namespace}`, `--values=${await workspace.write("values.json", valuesText(values))}`],
     ...(descriptor.spec.crds === "Skip" ? [] : ["--include-crds"]),
     ...(validates ? [] : ["--skip-schema-validation"]),
     // Write to an output folder. Without one, Helm fails on any kind that the cluster does not serve yet.

@@ -32,6 +32,14 @@ describe.skipIf(LACKS_PROGRAMS)("a chart", () => {
     expect(chart).toEqual({ name: "tiny", version: "1.0.0", appVersion: "7" });
   });
 
+  it.each([4096, 8192])("gets values whose JSON has %i bytes", async (size) => {
+    const values = { v: "x".repeat(size - JSON.stringify({ v: "" }).length) };
+
+    const { objects } = await render({ ...CHART, values }, chartOf(configMap("a", "{{ .Values.v }}")));
+
+    expect(valuesOf(objects)).toEqual({ a: values.v });
+  });
+
   it("is rendered without a request or validation if its schema refers to the network", async () => {
     const requests: unknown[] = [];
     await using server = createServer((request, response) => response.end(String(requests.push(request.url) && "{}")));

@@ -2,7 +2,8 @@
 // they are checked like the package's other values. Pure.
 
 import { DocumentLines, readDocuments } from "../../../kubernetes/manifest/index.ts";
-import { isJsonObject, type JsonObject, stringifyJson } from "../../../kubernetes/object/index.ts";
+import { isJsonObject, type JsonObject } from "../../../kubernetes/object/index.ts";
+import { valuesText } from "../helm.ts";
 import { hasTemplates } from "../umbrella-chart.ts";
 import { chartKeys, type Keys } from "./chart-keys.ts";
 
@@ -35,7 +36,7 @@ export function umbrellaValues(files: Files): UmbrellaValues | undefined {
   const defaults = Object.fromEntries(entries.filter(([key]) => !isSetting(key)));
   const lines = new DocumentLines(document);
   return {
-    files: new Map([...files, ["values.yaml", Buffer.from(stringifyJson(defaults))]]),
+    files: new Map([...files, ["values.yaml", Buffer.from(valuesText(defaults))]]),
     values: Object.fromEntries(entries.filter(([key]) => isSetting(key))),
     lineOf: (keys) => lines.ofPath(keys),
   };
