@@ -142,6 +142,17 @@ describe("a variable", () => {
     await expect(rendered(thing(spec), { A: "aaaaaaaa" })).rejects.toThrow(message);
   });
 
+  const many = (count: number, make: (at: number) => string): string[] =>
+    Array.from({ length: count }, (_, at) => make(at));
+  it.each([
+    ["one text", thing(`v: ${"${BIG^^}".repeat(5000)}`), /a\.yaml:5: Thing a, spec\.v: .* longer than 3 MiB/],
+    ["one default", thing(`v: \${B:=${"${BIG^^}".repeat(5000)}}`), /longer than 3 MiB/],
+    ["one object", thing(many(5000, (at) => `v${at}: \${BIG}`).join("\n  ")), /Thing a, spec\.v41: .* to the document/],
+    ["one package", many(5000, (at) => configMap(`a${at}`, "${BIG}")).join(""), /characters to the package: shorten/],
+  ])("cannot exhaust the memory in %s", { timeout: 60_000 }, async (_, text, message) => {
+    await expect(rendered(text, { BIG: "x".repeat(500_000) })).rejects.toThrow(message);
+  });
+
   it.skipIf(LACKS_PROGRAMS)("is found in the file of a kustomization that has the object", async () => {
     const files = {
       "kustomization.yaml": "resources: [a.yaml, z.yaml]",

@@ -6,6 +6,7 @@ import { formatPath, type JsonObject, parseJson, stringifyJson } from "../../kub
 import {
   confidentialValues,
   DESCRIPTOR_FILE,
+  Expansion,
   type PackageFiles,
   quotesIn,
   renderedPaths,
@@ -56,6 +57,7 @@ export async function withVariables(
   const types = new FieldTypes([...written, ...definitions], client, signal);
   const { namespace } = found.descriptor.metadata;
   const objects: ManifestObject[] = [];
+  const expansion = new Expansion("package");
   for (const object of written) {
     // Most objects get no number or boolean from a variable, and need no schema.
     let needsSchema = false;
@@ -64,6 +66,7 @@ export async function withVariables(
       return "other";
     });
     const results = needsSchema ? substituted(object, await types.of(parseJson(object.body) as JsonObject)) : guessed;
+    expansion.count(object.body, results.map(({ body }) => body).join(""));
     const mayRun = keepsLiveResults && client !== undefined && object.body.includes("$");
     const earlier = mayRun ? substituted(object) : [];
     for (const [at, exact] of results.entries()) {

@@ -116,6 +116,7 @@ export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";
 export { keptValuesOf, referencesOf, withClusterValues } from "./values-from/with-cluster-values.ts";
 export { substituteValues } from "./variables/chart-variables.ts";
+export { Expansion } from "./variables/expansion.ts";
 export { renderedPaths, variablesOf } from "./variables/package-variables.ts";
 export { quotesIn } from "./variables/quotes.ts";
 export { type FieldType, type ScalarPath, substituteObject } from "./variables/substitute-object.ts";

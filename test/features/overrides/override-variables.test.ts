@@ -133,3 +133,23 @@ it.skipIf(LACKS_PROGRAMS)("keeps the quotes of the last file that sets a chart's
 
   expect(out).toContain("1.10 1.1 1.1 1.10");
 });
+
+const numbered = (count: number): string[] => Array.from({ length: count }, (_, at) => `a${at}`);
+
+it.each([
+  ["one text", ["a"], { v: "${BIG}".repeat(5000) }, "longer than 3 MiB"],
+  ["one override", ["a"], Object.fromEntries(numbered(5000).map((key) => [key, "${BIG}"])), "to the document"],
+  ["many overrides", numbered(90), { v: "${BIG}" }, "to the package"],
+])("reports variables that add too much to %s", { timeout: 60_000 }, async (_, names, data, message) => {
+  const root = folderOf({
+    "p/keelson.yaml": descriptor({ manifests: ["a.yaml"], substitute: { BIG: "x".repeat(500_000) } }, "p", "default"),
+    "p/a.yaml": names.map((name) => configMap(name)).join(""),
+  });
+  const overrides = folderOf({
+    "a.yaml": names.map((name) => override(data).replace('"a"', `"${name}"`)).join("\n---\n"),
+  });
+
+  const { code, out, err } = await runCli(["lint", root, "--overrides", overrides], { operations });
+
+  expect([code, (out + err).replace(/\s+/g, " ")]).toEqual([1, expect.stringContaining(message)]);
+});

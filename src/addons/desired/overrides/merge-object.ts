@@ -39,7 +39,7 @@ export function mergeObject(target: ManifestObject, written: readonly Override[]
     );
     return "message" in result ? { ...result, message: maskText(result.message, hidden) } : result;
   } catch (error) {
-    if (!isKeelsonError(error, "InvalidTemplate")) throw error;
+    if (!isKeelsonError(error, "InvalidTemplate", "LimitExceeded")) throw error;
     return problemIn(first, error.message);
   }
 }

@@ -1,6 +1,8 @@
+import { isKeelsonError } from "../../../base/errors/index.ts";
 import type { FileWarning, ManifestObject, ManifestSnapshot, Problem } from "../../../kubernetes/manifest/index.ts";
 import { addonOf, buildProblem, namespaceOf } from "../../../kubernetes/manifest/index.ts";
 import { haveSameItems } from "../../../kubernetes/object/index.ts";
+import { Expansion } from "../../source/index.ts";
 import type { ReadOverrides } from "./last-good.ts";
 import { type MergedObject, mergeObject } from "./merge-object.ts";
 import {
@@ -48,6 +50,7 @@ export function overrideObjects(
   if (overrides.length === 0 && !context.doubted?.size) return snapshot;
   const { byTarget, ambiguous, warnings } = findTargets(snapshot, overrides, context);
   const problems = [...snapshot.problems];
+  const merge = boundedMerge(context.cache);
   const objects = snapshot.objects.flatMap((target) => {
     const error = doubtOf(target, context) ?? ambiguous.get(target);
     const given = byTarget.get(target);
@@ -56,7 +59,7 @@ export function overrideObjects(
     const own = mergedOf(given ?? []).map((each) => bound(each, variables));
     if (error === undefined && isDisabledBy(given ?? [])) return [];
     if (error === undefined && own.length === 0) return target;
-    const result = error ?? cachedMerge(target, own, context.cache);
+    const result = error ?? merge(target, own);
     if ("message" in result) {
       const { apiVersion, kind, name } = target;
       const identity = { apiVersion, kind, name, namespace: namespaceOf(target) };
@@ -67,6 +70,28 @@ export function overrideObjects(
     return result.manifest;
   });
   return { ...snapshot, objects, problems, warnings: [...snapshot.warnings, ...warnings] };
+}
+
+/** Returns a function that merges until variables have added too much to the objects of the target's package. */
+function boundedMerge(
+  cache: ObjectsContext["cache"],
+): (target: ManifestObject, overrides: readonly Override[]) => MergedObject | Problem {
+  const expansions = new Map<string | undefined, Expansion>();
+  return (target, overrides) => {
+    const first = overrides.find(({ variables }) => variables !== undefined);
+    if (first === undefined) return cachedMerge(target, overrides, cache);
+    const expansion = expansions.get(target.package?.name) ?? new Expansion("package");
+    expansions.set(target.package?.name, expansion);
+    try {
+      expansion.requireRoom();
+      const result = cachedMerge(target, overrides, cache);
+      if ("manifest" in result) expansion.count(target.body, result.manifest.body);
+      return result;
+    } catch (error) {
+      if (!isKeelsonError(error, "LimitExceeded")) throw error;
+      return overrideProblem(first.origin, error.message);
+    }
+  };
 }
 
 /** An object after its overrides: merged, left as it is because of an error, or undefined because it is disabled. */

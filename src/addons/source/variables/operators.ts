@@ -31,14 +31,26 @@ const OPERATORS: Readonly<Record<string, Operator>> = {
 
 /** The result of an operator for a variable's value. */
 export function applyOperator(operator: string, value: string, operands: readonly string[]): string {
-  if (isDefault(operator)) return value || joined(operands);
+  if (isDefault(operator)) return value || operands.join("");
   return OPERATORS[operator]?.(value, operands[0] ?? "", operands[1]) ?? value;
 }
 
-/** @throws KeelsonError `LimitExceeded` */
-export function joined(texts: readonly string[]): string {
-  requireShort(texts.reduce((sum, { length }) => sum + length, 0));
-  return texts.join("");
+/**
+ * Makes a text of each item, and stops as soon as they are too long together.
+ *
+ * @throws KeelsonError `LimitExceeded`
+ */
+export function boundedTexts<T, Text extends string | undefined>(
+  items: readonly T[],
+  textOf: (item: T) => Text,
+): readonly Text[] {
+  let length = 0;
+  return items.map((item) => {
+    const text = textOf(item);
+    length += text?.length ?? 0;
+    requireShort(length);
+    return text;
+  });
 }
 
 function requireShort(length: number): void {

@@ -7,6 +7,7 @@
 import { KeelsonError } from "../../../base/errors/index.ts";
 import { documentsOf, isBuiltIn, keyText, resolvePlain } from "../../../kubernetes/manifest/index.ts";
 import { fieldOf, isJsonObject, type JsonObject } from "../../../kubernetes/object/index.ts";
+import { Expansion } from "./expansion.ts";
 
 /** The keys and indexes that lead to a scalar, as they are written. */
 export type ScalarPath = readonly (string | number)[];
@@ -37,7 +38,11 @@ const BUILT_IN_TEXT =
   /^(?:data|stringData) \S+$| (?:labels|annotations|matchLabels|nodeSelector|args|command) \S+$| env \d+ value$|^(?:spec selector|parameters) \S+$/;
 const BASE64 = /^(?:Secret data|ConfigMap binaryData) | caBundle$/;
 
-/** Returns the same object if nothing changes, or if Flux's label or annotation turns substitution off for it. */
+/**
+ * Returns the same object if nothing changes, or if Flux's label or annotation turns substitution off for it.
+ *
+ * @throws KeelsonError `LimitExceeded` if the variables add too much text
+ */
 export function substituteObject(object: JsonObject, substitute: Substitute, fields?: Fields): JsonObject {
   if (["labels", "annotations"].some((field) => fieldOf(fieldOf(object.metadata, field), SWITCH) === "disabled"))
     return object;
@@ -46,18 +51,27 @@ export function substituteObject(object: JsonObject, substitute: Substitute, fie
   const takesOnlyText = (path: string): boolean =>
     METADATA_TEXT.test(path) || (isOfKubernetes && BUILT_IN_TEXT.test(path));
 
-  const scalar = (text: string, path: ScalarPath): unknown => {
+  const expansion = new Expansion("document");
+  const expanded = (text: string, path: ScalarPath): string => {
     const result = text.includes("$") ? substitute(text, path) : text;
+    expansion.count(text, result);
+    return result;
+  };
+
+  const scalar = (text: string, path: ScalarPath): unknown => {
+    const result = expanded(text, path);
     if (result === text) return result;
     const isPlain = isPlainScalar(text);
     const value = isPlain ? typed(result, takesOnlyText(path.join(" ")) ? "text" : "any") : chomped(result, text);
     if (fields === undefined || (isPlain && QUOTED.test(trimmed(result)))) return value;
     const lines = BASE64.test([object.kind, ...path].join(" ")) ? "" : substitute(text, path, true);
+    // A value of nothing but line breaks is long only in this form.
+    if (lines.length > result.length) expansion.count(result, lines);
     return kept(value, { text, result, path, lines }, fields);
   };
 
   const keyOf = (text: string, path: ScalarPath): string => {
-    const result = text.includes("$") ? substitute(text, path) : text;
+    const result = expanded(text, path);
     return result !== text && isPlainScalar(text) ? String(typed(result, "key")) : result;
   };
 

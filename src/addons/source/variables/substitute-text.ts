@@ -1,6 +1,6 @@
 // Substitutes Flux's variables in one text. Pure.
 import { KeelsonError } from "../../../base/errors/index.ts";
-import { applyOperator, joined } from "./operators.ts";
+import { applyOperator, boundedTexts } from "./operators.ts";
 import { expressionAt, isDefault, type Part, parseVariables } from "./syntax.ts";
 
 const OUTER_BREAKS = /^[\r\n]+|(?<![\r\n])[\r\n]+$/g;
@@ -24,7 +24,8 @@ export interface SubstituteOptions {
  * Replaces the variables in a text as Flux does: `${NAME}` with all its operators, and `$$` by `$`. As in Flux, a value loses
  * its line breaks, and is not searched for variables.
  *
- * @throws KeelsonError `InvalidTemplate` for a syntax error, and by default for a variable that is not defined
+ * @throws KeelsonError `InvalidTemplate` for a syntax error, and by default for a variable that is not defined;
+ * `LimitExceeded` if the result is too long
  */
 export function substituteText(
   text: string,
@@ -34,30 +35,28 @@ export function substituteText(
   const evaluate = (part: Part): string | undefined => {
     if (typeof part === "string") return part;
     const { name, operator } = part;
-    const operands = part.operands.map(evaluate);
+    const operands = boundedTexts(part.operands, evaluate);
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     if (value === undefined && !isDefault(operator)) return void onUndefined(name);
     if (!operands.every((each) => each !== undefined)) return undefined;
     return applyOperator(operator, (value ?? "").replace(keepsLines ? OUTER_BREAKS : /\r?\n/g, ""), operands);
   };
   if (!text.includes("$")) return text;
-  if (only) return withOnly(text, only, (each) => substituteText(each, variables, { keepsLines, onUndefined }));
-  return joined(
-    parseVariables(text, isLenient).map((part) => (typeof part === "string" ? part : (evaluate(part) ?? part.text))),
-  );
+  const parts = only === undefined ? parseVariables(text, isLenient) : partsWithOnly(text, only);
+  return boundedTexts(parts, (part) => (typeof part === "string" ? part : (evaluate(part) ?? part.text))).join("");
 }
 
-function withOnly(text: string, names: readonly string[], substitute: (expression: string) => string): string {
-  let result = "";
+function partsWithOnly(text: string, names: readonly string[]): readonly Part[] {
+  const parts: Part[] = [];
   let end = 0;
   for (const { 0: start, index } of text.matchAll(/\$?\$\{/g)) {
     const isEscaped = start.length === 3;
     const expression = index < end ? undefined : expressionAt(text, index + Number(isEscaped));
     if (expression === undefined || !names.includes(expression.name)) continue;
-    result += text.slice(end, index) + (isEscaped ? expression.text : substitute(expression.text));
+    parts.push(text.slice(end, index), isEscaped ? expression.text : expression);
     end = index + Number(isEscaped) + expression.text.length;
   }
-  return result + text.slice(end);
+  return [...parts, text.slice(end)];
 }
 
 function reject(name: string): never {
