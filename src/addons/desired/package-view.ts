@@ -33,4 +33,6 @@ export interface PackageView {
   readonly release?: ReleaseRef | undefined;
   /** The earliest expiry time of the package's certificates, in milliseconds since the epoch. */
   readonly expiresAt?: number | undefined;
+  /** Set if that is soon. `day` is a date in UTC. */
+  readonly expiring?: { readonly object: string; readonly day: string } | undefined;
 }

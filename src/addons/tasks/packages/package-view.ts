@@ -76,6 +76,7 @@ export function viewOf({ found: written, objects }: SourcePackage, given: Omit<P
     nextChart: (active && next?.chart) ?? (stored?.input === found.input ? undefined : chartOfPackage(found)),
     release: written.kind === "valid" && ownReleaseName(written.descriptor) ? releaseOf(written.descriptor) : undefined,
     expiresAt: active?.expiry?.at,
+    expiring: expiringOf(facts),
     warnings: warningsOf(facts),
   };
   // A daemon waits for the files to stop changing. A command has waited already.
@@ -227,13 +228,18 @@ function warningsOf(facts: PackageFacts): readonly string[] {
     warnings.push(`the chart could not be rendered for the cluster's new version or APIs: ${failure.message}`);
   if (active?.needsRefresh === true)
     warnings.push(`the chart renders differently for the cluster's new version or APIs: run keelson refresh ${name}`);
-  if (active?.expiry !== undefined && active.expiry.at - now < EXPIRY_WARNING_MS) {
-    const day = new Date(active.expiry.at).toISOString().slice(0, 10);
+  const expiring = expiringOf(facts);
+  if (expiring !== undefined)
     warnings.push(
-      `the certificate in ${active.expiry.object} is valid until ${day}: replace it, or run keelson refresh ${name} if the chart generates it`,
+      `the certificate in ${expiring.object} is valid until ${expiring.day}: replace it, or run keelson refresh ${name} if the chart generates it`,
     );
-  }
   return warnings;
+}
+
+function expiringOf({ addon, ports }: PackageFacts): PackageView["expiring"] {
+  const expiry = activeRender(addon)?.details?.expiry;
+  if (expiry === undefined || expiry.at - ports.clock.now() >= EXPIRY_WARNING_MS) return undefined;
+  return { object: expiry.object, day: new Date(expiry.at).toISOString().slice(0, 10) };
 }
 
 function namespaceWarnings({ addon, name, ports }: PackageFacts): readonly string[] {
