@@ -368,6 +368,20 @@ describe("a message", () => {
     });
   });
 
+  it("tells each certificate that expires soon once, beside failures and their ends", async () => {
+    const { host, make, told, during, channel } = await messages();
+    const expiring = { object: "Secret tls", day: "2030-01-31" };
+    await during(channel, 0, 30, report(A, [{ expiring }]));
+    const next = succeed(channel, make());
+    await during(next, 0, 30, report(A, [{ ...REFUSED, expiring }]));
+    await during(next, 31, 90, report(B, [{ expiring }]));
+    await during(next, 91, 120, report(B));
+    await during(next, 121, 150, report(B, [{ expiring: { ...expiring, day: "2031-01-31" } }]));
+
+    expect(told()).toEqual(["web expiring", "web failed", "web ended", "web expiring"]);
+    expect(host.posts[0]?.body.text).toMatch(/Secret tls is valid until 2030-01-31.*keelson refresh web/);
+  });
+
   it("and a commit's status quote no name that came from a secret", async () => {
     const { host, url, put, dial } = await open("/api/v1/repos/o/r");
     const published = (text: string) => withoutNames(text, [{ name: "99999" }]);

@@ -12,8 +12,9 @@ import {
 import type { AddonStatus, PinReport, StatusReport } from "../status/status-reports.ts";
 import type { Sight } from "./channel.ts";
 
-/** What a message can report. `ended` follows any of the others. */
-export type NoticeEvent = "failed" | "not-ready" | "rolled-back" | "needs-confirmation" | "rejected" | "ended";
+/** What a message can report. `ended` follows any of the others but `expiring`. */
+export type NoticeEvent =
+  "failed" | "not-ready" | "rolled-back" | "needs-confirmation" | "rejected" | "expiring" | "ended";
 
 /** One fact of a message. Each of its fields but `id` is also a field in the message's JSON. */
 export interface Notice {
@@ -171,6 +172,7 @@ const VERBS: Readonly<Record<NoticeEvent, string>> = {
   "rolled-back": "was rolled back",
   "needs-confirmation": "waits for a confirmation",
   rejected: "has rejected a commit",
+  expiring: "has a certificate that expires soon",
   ended: "has recovered",
 };
 

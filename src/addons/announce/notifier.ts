@@ -6,6 +6,7 @@ import { readSecretFile } from "../source/index.ts";
 import type { OwnConfigMap } from "../state/config-maps/own-config-map.ts";
 import type { StatusReport } from "../status/status-reports.ts";
 import type { Channel, Sight } from "./channel.ts";
+import { expiriesIn, hasEnd, threadOf } from "./expiries.ts";
 import { END_OF_OUTAGE, endOf, messageOf, type Notice, problemsIn } from "./notices.ts";
 import { isAccepted, isInvalid, type Outlet, post, refusalOf } from "./post.ts";
 import { RECORDS, recordIn, type Stored } from "./records.ts";
@@ -79,7 +80,7 @@ export class Notifier implements Channel {
     const problems = problemsIn(sight, scaling);
     const ends = new Map(this.#endsOf(problems, report, commit));
     this.#forgetEnded(problems, ends, sight);
-    const all = [...[...problems.values()].flat(), ...ends.values()];
+    const all = [...[...problems.values()].flat(), ...ends.values(), ...expiriesIn(report)];
     const untold = all.flatMap((notice) => {
       const { addon = "", id, event } = notice;
       const seen = this.#seen.get(addon) ?? new Map<string, Seen>();
@@ -105,6 +106,7 @@ export class Notifier implements Channel {
   /** An outage can end while another problem stays, such as a pin. The next outage is then news again. */
   *#endsOf(problems: Problems, report: StatusReport, commit: string | undefined): Iterable<readonly [string, Notice]> {
     for (const [addon, told] of this.#told) {
+      if (!hasEnd(addon)) continue;
       const isPartial = problems.has(addon);
       const hasOutageEnded = addon !== "" && told.includes("not-ready") && !isUnready(problems, addon);
       if (!isPartial || hasOutageEnded) yield [addon, endOf(addon, report, { commit, isPartial })];
@@ -121,7 +123,7 @@ export class Notifier implements Channel {
     for (const [addon, seen] of this.#seen) {
       for (const id of seen.keys()) {
         const isOver = id.startsWith("ended") ? ends.get(addon)?.id !== id : !problems.has(addon);
-        if (isOver && id !== "not-ready") seen.delete(id);
+        if (isOver && id !== "not-ready" && !id.startsWith("expiring")) seen.delete(id);
       }
       const outage = seen.get("not-ready");
       const goesOn =
@@ -159,7 +161,9 @@ export class Notifier implements Channel {
   }
 
   #noteSent(notices: readonly Notice[]): void {
-    for (const { addon = "", id } of notices) {
+    for (const notice of notices) {
+      const { id } = notice;
+      const addon = threadOf(notice);
       const told = this.#told.get(addon) ?? [];
       if (id === "ended") this.#told.delete(addon);
       else
@@ -171,8 +175,9 @@ export class Notifier implements Channel {
     this.#due = this.#due.filter((notice) => !this.#isTold(notice));
   }
 
-  #isTold({ addon = "", id }: Notice): boolean {
-    const told = this.#told.get(addon);
+  #isTold(notice: Notice): boolean {
+    const { id } = notice;
+    const told = this.#told.get(threadOf(notice));
     if (id === "ended") return told === undefined;
     return id === END_OF_OUTAGE ? told?.includes("not-ready") !== true : told?.includes(id) === true;
   }

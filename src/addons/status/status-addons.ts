@@ -88,9 +88,14 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(errorDigest && ["broken", "failed"].includes(state) && { errorDigest }),
         ...((ready < objects || failed.has(name)) && input.canRollBack?.(name) === true && { canRollBack: true }),
         ...(held > 0 && { held }),
+        ...expiryReport(files),
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
+}
+
+function expiryReport(files: PackageView | undefined): Pick<AddonStatus, "expiring"> {
+  return files?.expiring === undefined ? {} : { expiring: files.expiring };
 }
 
 /** Everything that counts towards the state of each add-on. An add-on without any part is not listed. */

@@ -116,6 +116,8 @@ export interface AddonStatus extends Addon, ReasonReport {
   readonly blocked?: true;
   /** Identifies the errors in the plain files of a broken or failed add-on. */
   readonly errorDigest?: string;
+  /** The certificate that expires first, if it does so within 30 days: its object's kind and name, and the date in UTC. */
+  readonly expiring?: { readonly object: string; readonly day: string };
   /** The Helm hook that the add-on is waiting for. */
   readonly hook?: ObjectRef;
   /**
