@@ -19,6 +19,9 @@ const API_NAME = /(?<![\w./-])([a-z0-9-]+(?:\.[a-z0-9-]+)+)\/v\d\w*(?:\/[A-Z]\w*
 const RELEASE = /\.Release\b(?!\.\w)|"Release"/;
 /** Matches an action that is no comment, and calls `now`. */
 const CALL_OF_NOW = /\{\{(?!-?\s*\/\*)(?:(?!\}\})[\s\S])*?(?<=[\s({|])now[\s)}|]/;
+/** Matches an action that is no comment. */
+const ACTION = /\{\{(?!-?\s*\/\*)[\s\S]*?\}\}/g;
+const CALL_OF_KEYS = /(?:\{\{-?|[(|=]|\b(?:if|with|range)\s)\s*(?:keys|values)[\s)}|]/;
 const DEFINITION = /\{\{-?\s*(?:define|block)\s/;
 /** Matches a template's path within its chart or subchart. */
 const TEMPLATE_NAME = /(?<=^|\/)templates\/(?!.*\/templates\/).*/;
@@ -53,6 +56,21 @@ export class ChartText {
 
   get mayGenerate(): boolean {
     return GENERATORS.some((name) => this.#has(name));
+  }
+
+  get generatesCertificates(): boolean {
+    return ["genCA", "genSelfSignedCert", "genSignedCert"].some((name) => this.#has(name));
+  }
+
+  /** Whether the chart may turn a declared or looked-up certificate into one that can sign. */
+  get buildsCertificates(): boolean {
+    return this.#has("buildCustomCert");
+  }
+
+  /** Whether the chart may list a map's keys or values without sorting them. Go gives them in random order. */
+  get hasRandomOrder(): boolean {
+    const texts = new Set([...this.#with("keys"), ...this.#with("values")]);
+    return texts.values().some((text) => text.match(ACTION)?.some(listsUnsorted) === true);
   }
 
   get readsClock(): boolean {
@@ -149,6 +167,10 @@ export class ChartText {
   #with(word: string): readonly string[] {
     return this.#texts.filter((text) => text.includes(word)).map(String);
   }
+}
+
+function listsUnsorted(action: string): boolean {
+  return /keys|values/.test(action) && CALL_OF_KEYS.test(action) && !action.includes("sortAlpha");
 }
 
 // Follows `include` and `template` to find the files of a chart that may call `lookup`.

@@ -30,15 +30,18 @@ export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
 export { readSchemas, resolvedSchema, schemaOfKind } from "./open-api.ts";
+export { type Computed, keptAmong, unexplainedAmong, withKeptPems } from "./passwords/computed.ts";
 export {
   describeField,
   type Field,
   fieldsOf,
+  fieldsWithOrdersOf,
   isSecretData,
   isSetting,
   keepsTimes,
   leavesIn,
   mapFields,
+  mapFieldsWithOrders,
   placeOf,
   placeOfField,
   roleOf,
@@ -56,9 +59,19 @@ export {
   rewritten,
   withDropped,
 } from "./passwords/passwords.ts";
+export { mayHavePem, type Pem, pemsIn } from "./passwords/pem.ts";
 export { type Generated, generatedIn, passwordsIn } from "./passwords/predecessors.ts";
 export { completing, hiding, lookupPathOf } from "./passwords/probe-lookups.ts";
-export { type Findings, findGenerated, isUntouched, NO_FINDINGS, type Probe } from "./passwords/probes.ts";
+export {
+  type Comparison,
+  type Findings,
+  findGenerated,
+  isUntouched,
+  NO_FINDINGS,
+  type Probe,
+  recipeOf,
+} from "./passwords/probes.ts";
+export { keptPems, type Renewal, renewalAmong } from "./passwords/renewals.ts";
 export type { Shapes } from "./passwords/shapes.ts";
 export { Substitution } from "./passwords/substitution.ts";
 export { siblingsAmong } from "./passwords/users.ts";

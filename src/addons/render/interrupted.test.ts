@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { KeelsonError } from "../../base/errors/index.ts";
 import { clientOfServer, startServer } from "../../commands/setup/index.ts";
+import { ChartText } from "./chart-text.ts";
 import { findGenerated, isOwnError, type RenderClient, Renderer } from "./index.ts";
 import { chartOf, configMap, folderOf, LACKS_PROGRAMS, PROGRAMS, packageOf } from "./packages.case.ts";
 import { render } from "./renderer.case.ts";
@@ -35,7 +36,7 @@ async function connect() {
 
 async function probe(context: { readonly renderer: Renderer; readonly client: RenderClient }) {
   const output = { objects: [], hooks: [], namespace: "default" };
-  const rest = { readsClock: async () => false, again: async () => output, signal };
+  const rest = { textOf: async () => new ChartText(new Map(), {}), again: async () => output, signal };
   return findGenerated(await packageOf(CHART, LOOKS_UP), output, { ...context, ...rest });
 }
 

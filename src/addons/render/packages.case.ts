@@ -84,5 +84,5 @@ export function inFolder(folder: string, files: Files): Files {
   return Object.fromEntries(Object.entries(files).map(([path, text]) => [`${folder}/${path}`, text]));
 }
 
-/** A template's text for a value that each render generates again, like a certificate: it is the salted form of declared text. */
-export const RENEWED = "{{ encryptAES `key` `text` | sha256sum | printf `x%.15s` }}";
+/** A template's text for a value that each render generates again: the hash of a certificate that no field shows. */
+export const RENEWED = "{{ (genCAWithKey `ca` 1 (genPrivateKey `ecdsa`)).Cert | sha256sum | printf `x%.15s` }}";

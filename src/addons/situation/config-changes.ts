@@ -11,7 +11,7 @@ import {
   parseRefKey,
 } from "../../kubernetes/object/index.ts";
 import { type ConfigUse, configUsesOf } from "../../kubernetes/readiness/index.ts";
-import { type Addon, type Member, renderOf, type Version } from "../decide/index.ts";
+import { type Addon, renderOf, type Version } from "../decide/index.ts";
 import type { Bodies } from "../state/store/index.ts";
 
 /** A ConfigMap or Secret whose data differs between two versions. */
@@ -33,7 +33,7 @@ export function isRolling({ group, kind }: Pick<ObjectRef, "group" | "kind">): b
 }
 
 /**
- * The changes from one version of an add-on to another. A looked-up field and a certificate that is generated again are none.
+ * The changes from one version of an add-on to another. A looked-up field is none.
  *
  * @param wasInSet whether the set had an object before, for example in another add-on
  */
@@ -57,9 +57,7 @@ export function configChangesOf(
     if (old === undefined || now === undefined) return { key, ref, keys: undefined };
     const place = identityOf({ apiVersion: "v1", ...ref });
     const isChanged = (name: string): boolean =>
-      old.get(name) !== now.get(name) &&
-      passwords?.[`${place} ${formatPath(["data", name])}`]?.isLookedUp !== true &&
-      !isRenewal([earlier, member], [old.get(name), now.get(name)]);
+      old.get(name) !== now.get(name) && passwords?.[`${place} ${formatPath(["data", name])}`]?.isLookedUp !== true;
     const keys = new Set([...old.keys(), ...now.keys()].filter(isChanged));
     return keys.size === 0 ? [] : { key, ref, keys };
   });
@@ -83,14 +81,6 @@ export function usesOf(
 /** The `keelson.dev/on-config-change` of a workload, or else of its add-on. */
 export function policyOf({ annotations }: ManifestObject, addon: Addon | undefined): OnConfigChange | undefined {
   return onConfigChangeOf(annotations[ON_CONFIG_CHANGE_ANNOTATION]) ?? addon?.settings.onConfigChange;
-}
-
-const PEM_BLOCK = /-----BEGIN [^-]+-----[^-]+-----END [^-]+-----/g;
-
-/** A generated time is kept like a password, so only certificates and their keys differ in every render. */
-function isRenewal(members: readonly Member[], texts: readonly (string | undefined)[]): boolean {
-  const [before, after] = texts.map((text) => text?.replace(PEM_BLOCK, "-----"));
-  return before === after && members.some(({ isGenerated }) => isGenerated);
 }
 
 function dataOf(manifest: ManifestObject | undefined): ReadonlyMap<string, string> | undefined {

@@ -124,7 +124,7 @@ describe("a changed key of a Secret", { timeout: 60_000 }, () => {
     expect(await rolledBy({})).toEqual([]);
   });
 
-  it.skipIf(LACKS_PROGRAMS)("is no certificate that the chart generates again", async () => {
+  it.skipIf(LACKS_PROGRAMS)("is a generated certificate only when that is renewed", async () => {
     const template = objects("CERT", { readers: { env: ENV } }).replace('"CERT"', "{{ (genCA `ca` 9).Cert | toJson }}");
     const values = (v: number) => descriptor(undefined, { chart: "chart", values: { v } });
     const { rolledBy } = await installed({
@@ -133,5 +133,6 @@ describe("a changed key of a Secret", { timeout: 60_000 }, () => {
     });
 
     expect(await rolledBy(values(2))).toEqual([]);
+    expect(await rolledBy({}, "refresh web")).toEqual(["env"]);
   });
 });

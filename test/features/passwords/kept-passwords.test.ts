@@ -166,7 +166,7 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
 
     expect(await fields()).toEqual({ password, url: `db://user:${password}@host/two` });
     const after = await fields("more");
-    const changed = ["auth", "declared", "file", "tls.crt", "tls.key"];
+    const changed = ["auth", "declared", "file"];
     expect(
       Object.keys(after)
         .filter((key) => after[key] !== more[key])
@@ -178,8 +178,6 @@ describe.skipIf(LACKS_PROGRAMS)("a package with data", { timeout: 60_000 }, () =
     expect(plan.replaced.toSorted()).toEqual([
       "ConfigMap restart: metadata.annotations.roll",
       "Secret more: data.declared",
-      'Secret more: data["tls.crt"]',
-      'Secret more: data["tls.key"]',
     ]);
   });
 

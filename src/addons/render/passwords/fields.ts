@@ -41,6 +41,9 @@ export type Role = "data" | "credential" | "name" | "label" | "other";
 /** No text has this character, because it is no byte. */
 export const QUOTE = "\u0100";
 
+/** Ends the id of the order of a list. No path ends like this. */
+const ORDER = " (order)";
+
 /** Some objects and hooks of a package. */
 export interface Output {
   readonly objects: readonly ManifestObject[];
@@ -63,6 +66,22 @@ export function fieldsOf(object: ManifestObject, namespace: string, content?: Ku
     return field.text;
   });
   return fields;
+}
+
+/** Like {@link fieldsOf}, with one more field for each list of named items. Its text has their names, one on each line. */
+export function fieldsWithOrdersOf(object: ManifestObject, namespace: string): readonly Field[] {
+  const fields: Field[] = [];
+  const collect = (field: Field): string => {
+    fields.push(field);
+    return field.text;
+  };
+  mapTree(wholeOf(object), placeOf(object, namespace), collect, collect);
+  return fields;
+}
+
+/** Whether a field is the order of a list: see {@link fieldsWithOrdersOf}. */
+export function isListOrder({ id }: Pick<Field, "id">): boolean {
+  return id.endsWith(ORDER);
 }
 
 /** Whether an object is a Secret or a ConfigMap. */
@@ -112,13 +131,18 @@ export function textsOf(objects: readonly ManifestObject[], namespace: string): 
 }
 
 /** An object with other texts. It is the same object if none changes. */
-export function mapFields(
-  object: ManifestObject,
-  namespace: string,
-  convert: (field: Field) => string,
-): ManifestObject {
+export function mapFields(object: ManifestObject, namespace: string, convert: Convert): ManifestObject {
+  return withTree(object, (tree) => mapTree(tree, placeOf(object, namespace), convert));
+}
+
+/** Like {@link mapFields}, for the fields of {@link fieldsWithOrdersOf}. */
+export function mapFieldsWithOrders(object: ManifestObject, namespace: string, convert: Convert): ManifestObject {
+  return withTree(object, (tree) => mapTree(tree, placeOf(object, namespace), convert, convert));
+}
+
+function withTree(object: ManifestObject, convert: (tree: KubeObject) => unknown): ManifestObject {
   const before = wholeOf(object);
-  const text = stringifyJson(mapTree(before, placeOf(object, namespace), convert));
+  const text = stringifyJson(convert(before));
   const [loaded] = text === stringifyJson(before) ? [] : loadText(text, object.origin.file).objects;
   if (loaded === undefined) return object;
   const changed = { ...object, ...loaded, origin: object.origin, warnings: object.warnings };
@@ -135,11 +159,21 @@ function wholeOf({ initial, body }: ManifestObject): KubeObject {
   return parseJson(initial ?? body) as KubeObject;
 }
 
-function mapTree(tree: KubeObject, place: string, convert: (field: Field) => string): unknown {
+type Convert = (field: Field) => string;
+
+function mapTree(tree: KubeObject, place: string, convert: Convert, convertOrder?: Convert): unknown {
+  const visitList = (list: readonly unknown[], names: readonly string[], path: FieldPath): unknown => {
+    const items = list.map((item, at) => visit(item, [...path, names[at] ?? at]));
+    if (convertOrder === undefined || names.length < 2) return items;
+    const text = names.join("\n");
+    const id = `${place} ${formatPath(path)}${ORDER}`;
+    const order = convertOrder({ id, path, text, isSecret: false, isData: false }).split("\n");
+    const isPermutation = order.length === names.length && new Set(order).isSupersetOf(new Set(names));
+    return isPermutation ? order.map((name) => items[names.indexOf(name)]) : items;
+  };
   const visit = (value: unknown, path: FieldPath): unknown => {
     const names = Array.isArray(value) ? namesOf(value) : undefined;
-    if (Array.isArray(value) && names !== undefined)
-      return value.map((item, at) => visit(item, [...path, names[at] ?? at]));
+    if (Array.isArray(value) && names !== undefined) return visitList(value, names, path);
     if (isJsonObject(value))
       return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, visit(part, [...path, key])]));
     return Array.isArray(value) || isLeaf(value) ? visitField(value, path) : value;

@@ -48,6 +48,8 @@ export interface KeptRecord {
   readonly passwords?: Passwords | undefined;
   /** See `Findings.probed`. If it is set, the passwords are those of all fields. */
   readonly probed?: Digest | undefined;
+  /** For each field that differs from the probe, the digest of its text there. Empty if each render computes it again. */
+  readonly computed?: Readonly<Record<string, Digest>> | undefined;
   /** The time of the `keelson adopt` that the render has used up. */
   readonly accepted?: number | undefined;
   /** By the id of their field. `probed` is the recipe of the field's shape, and `recipe` also covers the generated content. */

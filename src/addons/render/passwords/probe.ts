@@ -23,6 +23,8 @@ export interface Markers {
   readonly clock: Letter;
   /** Each hash shows its input, as a salted one always does: see {@link inputsIn}. */
   readonly showsInputs?: boolean;
+  /** Certificates and their keys have other markers than in all other probes. */
+  readonly marksCertificates?: boolean;
 }
 
 /** The markers of the probe that all others are compared with. Stored recipes depend on them. */
@@ -38,6 +40,7 @@ const TIMES: Readonly<Record<Letter, string>> = {
 };
 /** What a probe has in place of a certificate or its key. */
 const CERTIFICATE = "or (dict `Cert` `certificate` `Key` `key`)";
+const OTHER_CERTIFICATE = "or (dict `Cert` `Zb3Fa9c1E7d5` `Key` `zA2f8B4e6C0y`)";
 /** Where a probe has its chart. */
 export const CHART_FOLDER = "keelson-probe";
 /** Has both cases and hexadecimal digits, so that it differs from the base marker after any filter. */
@@ -161,9 +164,10 @@ function inTemplate(text: string, markers: Markers): string {
 }
 
 /** `or` returns its first argument and accepts any others. A salted function shows its input, which an edit may change. */
-function standInFor(name: string, { random, showsInputs = false }: Markers): string {
+function standInFor(name: string, { random, showsInputs = false, marksCertificates }: Markers): string {
   const end = showsInputs ? "Z" : "";
-  if (/^(?:gen(?:CA|SelfSignedCert|SignedCert)(?:WithKey)?|buildCustomCert)$/.test(name)) return CERTIFICATE;
+  if (/^(?:gen(?:CA|SelfSignedCert|SignedCert)(?:WithKey)?|buildCustomCert)$/.test(name))
+    return marksCertificates ? OTHER_CERTIFICATE : CERTIFICATE;
   if (name === "bcrypt" || (showsInputs && /^(?:sha\d+|adler32)sum$/.test(name))) return `printf \`salted%x${end}\``;
   if (name === "htpasswd") return `printf \`%s:salted%x${end}\``;
   if (name === "encryptAES") return `printf \`salted%x%x${end}\``;

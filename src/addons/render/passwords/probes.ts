@@ -2,11 +2,22 @@
 import type { ManifestObject } from "../../../kubernetes/manifest/index.ts";
 import { type Digest, digestOf, isMaskAnnotation, isSecret } from "../../../kubernetes/object/index.ts";
 import type { ValidPackage } from "../../source/index.ts";
+import type { ChartText } from "../chart-text.ts";
 import type { ChartContext } from "../helm.ts";
 import type { RenderClient } from "../helm-reads.ts";
 import { pairsOf } from "../masking.ts";
 import { ifRejected } from "../render-error.ts";
-import { type Field, fieldsOf, isSetting, type Output, roleOf, searchedIn, textsOf } from "./fields.ts";
+import {
+  type Field,
+  fieldsOf,
+  fieldsWithOrdersOf,
+  isListOrder,
+  isSetting,
+  type Output,
+  roleOf,
+  searchedIn,
+  textsOf,
+} from "./fields.ts";
 import type { KeptRecord } from "./passwords.ts";
 import { BASE, type Letter, type Markers } from "./probe.ts";
 import type { ProbeLookups } from "./probe-lookups.ts";
@@ -52,12 +63,29 @@ export interface Findings {
    * an edit has touched none of these fields. Undefined if the chart could not be probed.
    */
   readonly probed?: Digest | undefined;
+  /** The ids of the fields that `probed` covers. */
+  readonly probedIds?: ReadonlySet<string>;
   /** The fields that each render generates again, such as certificates, and those with shapes. */
   varying(): Promise<readonly Field[]>;
+  /** Like `varying`, but also with CRDs and with the fields that only have another order. Runs no further program. */
+  computed(): Promise<readonly Comparison[]>;
+  /** The texts of an ordinary second render, if the probe hides which certificates are declared. */
+  repeated(): Promise<Texts | undefined>;
+  /** The ids of the fields that depend on a generated certificate or key. Undefined if the chart cannot be probed. */
+  ofCertificates(): Promise<ReadonlySet<string> | undefined>;
   /** The texts of a probe with real random values, in which each hash shows its input. Empty if the chart rejects it. */
   traced(): Promise<Texts>;
   /** Replaces each value of the map by its bcrypt hash, which only Helm can compute. */
   hashed(values: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>>;
+}
+
+/** A field of a render that has another text in a probe. */
+export interface Comparison {
+  readonly field: Field;
+  /** Its text in the probe, or in a second render if the chart cannot be probed. */
+  readonly other: string | undefined;
+  /** The digest of what the chart computes it from. Undefined if that is not known. */
+  readonly recipe: Digest | undefined;
 }
 
 /** The dependencies of {@link findGenerated}. */
@@ -73,8 +101,8 @@ export interface ProbeContext extends Pick<ChartContext, "isUpgrade" | "definiti
   readonly earlier?: (Output & KeptRecord) | undefined;
   /** The digest of the package's secret values. */
   readonly secrets?: Digest | undefined;
-  /** Whether the chart may call `now`. It is asked only if a further probe is needed. */
-  readonly readsClock: () => Promise<boolean>;
+  /** The chart's text. It is asked for only if a further probe may be needed. */
+  readonly textOf: () => Promise<ChartText>;
   /** Makes an ordinary render. */
   readonly again: () => Promise<Pick<Output, "objects" | "hooks">>;
   readonly signal: AbortSignal;
@@ -84,6 +112,9 @@ export interface ProbeContext extends Pick<ChartContext, "isUpgrade" | "definiti
 export const NO_FINDINGS: Findings = {
   shapes: new Map(),
   varying: async () => [],
+  computed: async () => [],
+  repeated: async () => undefined,
+  ofCertificates: async () => new Set(),
   traced: async () => new Map(),
   hashed: async () => new Map(),
 };
@@ -124,9 +155,26 @@ export async function findGenerated(found: ValidPackage, render: Output, context
   const probed = recorded && digestOfProbe(recorded, context.secrets);
   const lazy = {
     probed,
+    probedIds: new Set(recorded?.map(({ field }) => field.id)),
     async varying(): Promise<readonly Field[]> {
       const differences = differencesFrom(render, (await baseOf()) ?? (await context.again()));
       return differences.flatMap(({ field, text }) => (isForeign(field, text) ? [] : field));
+    },
+    async computed(): Promise<readonly Comparison[]> {
+      const base = await baseOf();
+      const comparisons = comparedWith(render, base ?? (await context.again()));
+      return base === undefined ? comparisons.map((each) => ({ ...each, recipe: undefined })) : comparisons;
+    },
+    async repeated(): Promise<Texts | undefined> {
+      if (!(await context.textOf()).buildsCertificates) return undefined;
+      const comparisons = comparedWith(render, await context.again());
+      return new Map(comparisons.map(({ field, other = field.text }) => [field.id, other]));
+    },
+    async ofCertificates(): Promise<ReadonlySet<string> | undefined> {
+      if (!(await context.textOf()).generatesCertificates) return new Set();
+      const base = await baseOf();
+      const marked = base && (await run({ ...BASE, marksCertificates: true }));
+      return marked && new Set(comparedWith({ ...render, ...base }, marked).map(({ field }) => field.id));
     },
     async traced(): Promise<Texts> {
       const probe = await run({ random: "real", clock: "q", showsInputs: true });
@@ -137,11 +185,18 @@ export async function findGenerated(found: ValidPackage, render: Output, context
       return new Map([...values.keys()].map((key, at) => [key, hashes[at] ?? ""]));
     },
   };
-  const known =
-    probed !== undefined && probed === context.earlier?.probed && recordedShapes(recorded ?? [], context.earlier);
-  if (known) return { ...lazy, shapes: known };
+  const { earlier } = context;
+  const isRecorded = first !== undefined && probed === earlier?.probed && earlier?.computed !== undefined;
+  const known = isRecorded && recordedShapes(recorded ?? [], earlier);
+  if (known) {
+    const computed = async (): Promise<readonly Comparison[]> => {
+      const ofTwin = comparedWith(render, first);
+      return withRecordedRecipes(ofTwin.some(isOfCrd) ? await lazy.computed() : ofTwin, earlier);
+    };
+    return { ...lazy, shapes: known, computed };
+  }
   const base = await baseOf();
-  const shapes = base && (await probedShapes(render, { base, run, readsClock: context.readsClock }));
+  const shapes = base && (await probedShapes(render, { base, run, textOf: context.textOf }));
   if (shapes !== undefined) return { ...lazy, shapes };
   const inexact = differencesFrom(render, await context.again()).flatMap(({ field, text }) => {
     const shape = inexactShape(field.text, text ?? field.text);
@@ -202,14 +257,27 @@ function recordedShapes(differences: readonly Difference[], earlier: Output & Ke
   return shapes;
 }
 
+/** The placeholders of a twin would falsify a recipe. The record has the recipes of the fields that `Findings.probed` covers. */
+function withRecordedRecipes(comparisons: readonly Comparison[], { computed = {} }: KeptRecord): readonly Comparison[] {
+  return comparisons.flatMap((comparison) => {
+    const { field, other = "" } = comparison;
+    if (isOfCrd(comparison) || isListOrder(field) || isReordered(field.text, other)) return comparison;
+    return field.id in computed ? { ...comparison, recipe: computed[field.id] || undefined } : [];
+  });
+}
+
+function isOfCrd({ field }: Comparison): boolean {
+  return field.id.startsWith("CustomResourceDefinition.");
+}
+
 interface Probing {
   readonly base: Probe;
   readonly run: (markers: Markers, letter?: Letter) => Promise<Probe | undefined>;
-  readonly readsClock: ProbeContext["readsClock"];
+  readonly textOf: ProbeContext["textOf"];
 }
 
 /** Undefined if the chart rejects the second marker of the random functions. */
-async function probedShapes(render: Output, { base, run, readsClock }: Probing): Promise<Shapes | undefined> {
+async function probedShapes(render: Output, { base, run, textOf }: Probing): Promise<Shapes | undefined> {
   const shapes = new Map<string, Shape>();
   const paired = pairsOf(searchedIn(render), searchedIn(base));
   const omitted = base.lookups.hasServed
@@ -224,7 +292,7 @@ async function probedShapes(render: Output, { base, run, readsClock }: Probing):
   }
   const open = differences.filter(({ field }) => !shapes.has(field.id));
   if (open.every(({ text }) => /^(?:certificate|key|Y2VydGlmaWNhdGU=)$/.test(text ?? ""))) return shapes;
-  const hasTimes = await readsClock();
+  const hasTimes = (await textOf()).readsClock;
   const runs = [
     run({ ...BASE, random: "z" }),
     base.lookups.hasServed ? run(BASE, "z") : undefined,
@@ -276,6 +344,28 @@ function textsIn(render: Output, probe: Probe | undefined): Texts {
   return new Map(
     pairsWith(render, probe).flatMap(({ object, other }) => [...textsOfPair(object, other, render.namespace)]),
   );
+}
+
+function comparedWith(render: Output, probe: Pick<Output, "objects" | "hooks">): readonly Comparison[] {
+  const { namespace } = render;
+  const objects = [...render.hooks, ...render.objects];
+  const pairs = pairsOf(objects, [...probe.hooks, ...probe.objects]);
+  return objects.flatMap((object) => {
+    const pair = pairs.get(object);
+    if (object.body === pair?.body) return [];
+    const others = pair === undefined ? [] : fieldsWithOrdersOf({ ...pair, name: object.name }, namespace);
+    const texts = new Map(others.map(({ id, text }) => [id, text]));
+    return fieldsWithOrdersOf(object, namespace).flatMap((field) => {
+      const other = texts.get(field.id);
+      if (other === field.text || isMaskAnnotation(String(field.path.at(-1)))) return [];
+      return { field, other, recipe: other === undefined ? undefined : recipeOf(other) };
+    });
+  });
+}
+
+/** See `Comparison.recipe`. A field that a probe does not change is its own input. */
+export function recipeOf(probed: string): Digest {
+  return digestOf(probed).slice(-20);
 }
 
 function differencesFrom(render: Output, probe: Pick<Output, "objects" | "hooks">): readonly Difference[] {

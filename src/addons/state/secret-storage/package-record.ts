@@ -1,6 +1,6 @@
 import type { Identity, ManifestObject } from "../../../kubernetes/manifest/index.ts";
 import type { Digest } from "../../../kubernetes/object/index.ts";
-import type { ChartVersion, Expiry, Passwords } from "../../render/index.ts";
+import type { ChartVersion, Expiry, KeptRecord, Passwords } from "../../render/index.ts";
 import type { InputParts } from "../../source/index.ts";
 
 /** A reference to an object that a hook creates. `namespace` is ignored for a cluster-scoped kind. */
@@ -95,6 +95,8 @@ export interface RenderDetails {
   readonly replacedPasswords?: Passwords | undefined;
   /** The checksums of generated content, by the id of their field. `recipe` is the digest of that content. */
   readonly checksums?: Readonly<Record<string, { readonly value: string; readonly recipe: Digest }>> | undefined;
+  /** See `KeptRecord.computed`. */
+  readonly computed?: KeptRecord["computed"];
   /** It installs the package again or moves it, so the recorded uid of the Namespace ends when it becomes active. */
   readonly resetsNamespace?: boolean | undefined;
 }

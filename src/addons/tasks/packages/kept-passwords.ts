@@ -34,8 +34,9 @@ import { keysFor } from "../../state/store/manifest-keys.ts";
 import { type Change, refusalError } from "../steps/step.ts";
 import { activeRender, lastRender } from "../steps/stored-render.ts";
 import type { Renders } from "../take-over/candidate.ts";
+import { withKeptComputed } from "./kept-computed.ts";
 import { hasData } from "./passwords.ts";
-import { lazyTexts, readPast, type TextOf } from "./past-values.ts";
+import { lazyTexts, type ReadPast, readPast, type TextOf } from "./past-values.ts";
 
 /** A change, and what it follows. */
 export interface Keeping extends Change {
@@ -77,12 +78,13 @@ export async function withKeptPasswords(rendered: Render, renders: Renders, chan
     { ...rendered, ...record },
     fields.filter(({ role }) => role !== "label"),
   );
-  if (current === undefined && generatedOf(render).length === 0) return render;
   const last = ports.view.control.packages?.get(name);
   // The copy of a stored render has the time of an earlier refresh, which may have asked for something else.
   const request = isRefresh(change) && last?.refresh === change.request.refresh ? last : undefined;
   const undone = request?.undoes;
   const replaces = request?.newPasswords === true;
+  const computing = { findings, earlier: replaces ? undefined : change.earlier, renews: isRefresh(change) };
+  if (current === undefined && generatedOf(render).length === 0) return withKeptComputed(render, computing);
   const taken = await takenPlaces(render, change);
   const places = new Set([...taken, ...fields.map(({ id }) => placeOfField(id))]);
   const read = searchedIn(render).filter((each) => places.has(placeOf(each, render.namespace)));
@@ -104,10 +106,12 @@ export async function withKeptPasswords(rendered: Render, renders: Renders, chan
   const renewed =
     past.uids.size > 0 || returned !== undefined ? (await findings.varying()).filter(({ id }) => !(id in to)) : [];
   const storedText = lazyTexts(returned === undefined ? [] : searchedIn(returned), render.namespace);
-  const sourceOf: TextOf = (id) => (taken.has(placeOfField(id)) ? past.liveOf(id) : undefined) ?? storedText(id);
-  const inherited = withSources(render, renewed, sourceOf);
+  const takenText = takenTexts(taken, past, change);
+  const inherited = withSources(render, renewed, (id) => takenText(id) ?? storedText(id));
   const isLost = returned === undefined && past.uids.size > 0 && hasNewHookValues(inherited, choices, change);
-  const own = withPasswords(isLost ? render : inherited.render, fresh, to);
+  const copied = new Set(isLost ? [] : renewed.map(({ id }) => id).filter((id) => takenText(id) !== undefined));
+  const withValues = withPasswords(isLost ? render : inherited.render, fresh, to);
+  const own = await withKeptComputed(withValues, { ...computing, copied });
   const active: KeptRecord | undefined = activeRender(addon)?.details;
   const changed = {
     ...withKeptChecksums(own, shapes, active?.checksums),
@@ -156,6 +160,13 @@ async function takenPlaces(render: Render, change: Keeping): Promise<ReadonlySet
   const hooks =
     inherits && render.isUpgrade !== true ? render.hooks.filter((each) => generated.has(each) && isSecret(each)) : [];
   return new Set([...objects.filter(isTaken), ...hooks].map((each) => placeOf(each, render.namespace)));
+}
+
+/** The live texts of the objects that the package takes. A text of its own render is none: the record tells whether that stays. */
+function takenTexts(taken: ReadonlySet<string>, { liveOf }: ReadPast, { earlier, addon }: Keeping): TextOf {
+  const ran = earlier?.computed === undefined || addon.isUninstalled === true ? [] : searchedIn(earlier);
+  const renderedText = lazyTexts(ran, earlier?.namespace ?? "");
+  return (id) => (taken.has(placeOfField(id)) && liveOf(id) !== renderedText(id) ? liveOf(id) : undefined);
 }
 
 interface Sourced {

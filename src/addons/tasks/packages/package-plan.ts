@@ -11,7 +11,7 @@ import {
   tasksOf,
   wantedOf,
 } from "../../decide/index.ts";
-import type { ChartVersion } from "../../render/index.ts";
+import { type ChartVersion, pemsIn, type Renewal, renewalAmong, textsOf } from "../../render/index.ts";
 import { type FoundPackage, inputPartsOf, type ValueChange, valueChanges, valueLeaves } from "../../source/index.ts";
 import type { Render } from "../../state/secret-storage/index.ts";
 import { eventOf } from "../../state/store/rendered.ts";
@@ -47,6 +47,8 @@ export interface PackagePlan {
   readonly generated: readonly string[];
   /** The fields in `generated` whose current value is replaced. Absent if there are none. */
   readonly replaced?: readonly string[];
+  /** The certificates among them that are renewed for a cause of their own. Their CAs and keys follow. Absent if there are none. */
+  readonly renewed?: readonly { readonly object: string; readonly cause: Renewal }[];
   /**
    * The objects that are pruned after the upgrade, such as `Deployment web`. Omits those that already have a prune step in
    * the plan. An object has no such step if the package is paused, or if the object is not taken over yet.
@@ -196,6 +198,7 @@ function changeOf(
     written,
     (object, field) => isWritten && valuesAt(counterpartIn(before, object), field).length > 0 && isNew(object, field),
   );
+  const renewed = isWritten ? written.flatMap((object) => renewalIn(object, before)) : [];
   const dropped =
     adopted !== undefined || ports.engine.isAddonPaused(name) ? missingFrom(render.objects, before?.objects) : [];
   const step = render.chart && versionStep(before?.chart, render.chart);
@@ -213,8 +216,19 @@ function changeOf(
     ...changesOfValues(before, found),
     generated: generatedIn(written, isNew),
     ...(replaced.length > 0 && { replaced }),
+    ...(renewed.length > 0 && { renewed }),
     ...(dropped.length > 0 && { dropped: dropped.map(({ kind, name }) => `${kind} ${name}`) }),
   };
+}
+
+function renewalIn(object: ManifestObject, before: Render | undefined): NonNullable<PackagePlan["renewed"]> {
+  const earlier = object.generated && counterpartIn(before, object);
+  if (earlier === undefined) return [];
+  const texts = textsOf([earlier], "");
+  const [cause] = [...textsOf([object], "")].flatMap(
+    ([id, text]) => renewalAmong(pemsIn(texts.get(id) ?? ""), pemsIn(text)) ?? [],
+  );
+  return cause === undefined ? [] : [{ object: `${object.kind} ${object.name}`, cause }];
 }
 
 function generatedIn(

@@ -6,7 +6,7 @@ import {
   type ManifestObject,
   missingFrom,
 } from "../../../kubernetes/manifest/index.ts";
-import { digestOf, haveSameItems, isSecret, MASKED_ANNOTATION } from "../../../kubernetes/object/index.ts";
+import { haveSameItems, isSecret, MASKED_ANNOTATION } from "../../../kubernetes/object/index.ts";
 import type { Term } from "../../../kubernetes/runtime/index.ts";
 import {
   type ChartContext,
@@ -37,14 +37,12 @@ import {
 import { inputPartsOf, type ValidPackage } from "../../source/index.ts";
 import { hasUnknownSecrets } from "../../state/migration/index.ts";
 import type { Render } from "../../state/secret-storage/index.ts";
-import { detailsOf, type IdentifiedPackage } from "../steps/inputs.ts";
+import { detailsOf, type IdentifiedPackage, NO_SECRETS } from "../steps/inputs.ts";
 import type { Renders } from "../take-over/candidate.ts";
 import { type CapabilityReader, hasLostApis, withApis } from "./capabilities.ts";
 import type { ComingApis } from "./coming-apis.ts";
 import { blankGeneratorFiles } from "./emptied-files.ts";
 import { usesHelm } from "./uses-helm.ts";
-
-const NO_SECRETS = digestOf([]);
 
 /** A leadership term, plus the objects of an earlier render, whose unchanged CRDs need not be parsed again. */
 type RenderContext = Term &
@@ -163,8 +161,8 @@ export class ProgramRenders {
     // If the files now give other values than the active render has, those must wait for the package's next upgrade.
     const hasOtherValues =
       (found.input !== found.merged && found.descriptor.unsetValues !== undefined) || found.hasDueValues === true;
-    // Two renders on the same day can have the same time, so they do not show every generated value.
-    const places = new Set(Object.keys(active.passwords ?? {}).map(placeOfField));
+    // Two renders can have the same time or order by chance, so they do not show every generated value.
+    const places = new Set(Object.keys({ ...active.passwords, ...active.computed }).map(placeOfField));
     const hasKept = active.objects.some((object) => places.has(placeOf(object, active.namespace)));
     if (changed.length > 0 && !looksUp && generated.length === 0 && !hasKept && !hasOtherValues) {
       const omits = remaining.some((each) => !rendered.has(identityOf(each)));
@@ -304,14 +302,15 @@ export class ProgramRenders {
       twin !== undefined ||
       all.some(isLookedUp) ||
       (all.some(isGenerated) && (await textOf()).mayGenerate) ||
-      (await hasTimes());
+      (await hasTimes()) ||
+      (all.length > 0 && (await textOf()).hasRandomOrder);
     if (!isNeeded) return NO_FINDINGS;
     return findGenerated(found, render, {
       ...context,
       renderer: this.#renderer,
       isUpgrade,
       secrets: found.secrets,
-      readsClock: async () => (await textOf()).readsClock,
+      textOf,
       again: once(() => this.#again(found, isUpgrade, { ...context, previous })),
     });
   }

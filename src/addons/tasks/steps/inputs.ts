@@ -1,4 +1,4 @@
-import { digestOf } from "../../../kubernetes/object/index.ts";
+import { type Digest, digestOf } from "../../../kubernetes/object/index.ts";
 import type { Addon } from "../../decide/index.ts";
 import {
   confidentialValues,
@@ -17,6 +17,9 @@ export interface IdentifiedPackage extends PackageWithValues, Pick<RenderDetails
   /** The stored render has other values than these files give now. The package keeps them until its next upgrade. */
   readonly hasDueValues?: boolean;
 }
+
+/** The digest of the secret values of a package that has none. */
+export const NO_SECRETS: Digest = digestOf([]);
 
 /** Identifies a package with the values that `resolve` adds from the cluster. */
 export function identifiedWith(

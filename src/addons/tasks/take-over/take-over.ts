@@ -59,7 +59,7 @@ export async function takeOver(
   });
   if (decision.kind === "refused") throw refusalError(decision.refusal, found.name);
   if (decision.kind === "keep")
-    return [{ render: asTakenOver(candidate), isUpgrade: render.isUpgrade === true, isAdopted: true }];
+    return [{ render: asTakenOver(candidate, release), isUpgrade: render.isUpgrade === true, isAdopted: true }];
   const next = await context.renders.first(isInstalled);
   const objects = [...runs, ...(await leftOver(next, { runs, release }, context))].flatMap(asItRuns);
   const input = digestOf(revision);
@@ -70,6 +70,7 @@ export async function takeOver(
     generated: next.generated,
     merged: undefined,
     parts: undefined,
+    computed: undefined,
     capabilities: undefined,
   };
   const details = {
@@ -115,7 +116,7 @@ function isDeployed({ deployed, newest }: HelmRelease): boolean {
   return deployed === newest && newest.info.status === "deployed";
 }
 
-function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Render {
+function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">, release: HelmRelease | undefined): Render {
   const uids = runs.flatMap(({ object, live }) =>
     live?.metadata.uid === undefined ? [] : [[identityOf(object), live.metadata.uid] as const],
   );
@@ -124,6 +125,8 @@ function asTakenOver({ render, runs }: Pick<Candidate, "render" | "runs">): Rend
   return {
     ...render,
     inherited,
+    // Only a release shows which values a live hash was computed from.
+    ...(release === undefined && { computed: {} }),
     succeededJobs: jobs.length === 0 ? undefined : jobs,
     expiry: firstExpiry(render.objects),
   };
@@ -149,7 +152,7 @@ export async function returnToAdopted(
   if (failure !== undefined) throw failure;
   const isSame =
     runs.every(({ changes }) => changes.length === 0) && missingFrom(render.objects, ran.objects).every(isFromCrds);
-  return isSame ? asTakenOver(closest) : undefined;
+  return isSame ? asTakenOver(closest, undefined) : undefined;
 }
 
 /** The differences between the package's chart and values, and those of a Helm revision. */
