@@ -23,6 +23,15 @@ const ACTIONS: readonly string[] = [
  */
 const MAX_LINES = 5;
 const NAMES_PER_LINE = 8;
+const RENEWALS = {
+  subject: "its subject changes",
+  hosts: "its hosts change",
+  lifetime: "its lifetime changes",
+  "key type": "its key type changes",
+  signer: "its signer changes",
+  age: "half of its life is over",
+} as const;
+
 const VALUE_VERBS = { added: "sets", changed: "changes", removed: "removes" } as const;
 
 /**
@@ -70,6 +79,10 @@ function printGroup(group: PlanGroup, paint: Paint, isComplete: boolean): string
     ...lines(
       joinedFields(replaced).map((field) => `generates ${field}, which replaces the current value`),
       paint.warned,
+    ),
+    ...lines(
+      chart?.renewed?.map(({ object, cause }) => `renews the certificate in ${object}, because ${RENEWALS[cause]}`) ??
+        [],
     ),
     ...lines(objects("deletes and recreates", recreated), paint.removed),
     ...lines(objects("deletes", deleted), paint.removed),
