@@ -111,6 +111,7 @@ export { type EncryptedValue, mayBePlaceholder } from "./sops/placeholders.ts";
 export type { SopsOptions } from "./sops/run-sops.ts";
 export { standInText, withStandIns } from "./sops/stand-ins.ts";
 export type { AddedProtection, CommitChange, CommitHistory, CommitRange, Source, SourceListener } from "./source.ts";
+export { type Given, givenBy, givenOf } from "./values-from/given.ts";
 export type { ValuesReference, VariablesReference } from "./values-from/reference.ts";
 export { parseTargetPath, valueIn, withTarget } from "./values-from/target-path.ts";
 export type { OptionalValues, PackageWithValues, ValuesObject } from "./values-from/with-cluster-values.ts";

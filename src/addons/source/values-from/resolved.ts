@@ -1,4 +1,4 @@
-import type { Digest } from "../../../kubernetes/object/index.ts";
+import type { Digest, JsonObject } from "../../../kubernetes/object/index.ts";
 import type { ValidPackage } from "../packages/find-packages.ts";
 
 /** The result of reading a ConfigMap or Secret. */
@@ -19,11 +19,19 @@ export type ValuesObject =
  */
 export type OptionalValues = Readonly<Record<string, string>>;
 
+/** What one reference has given to a package: chart values, or variables. */
+export interface GivenValues {
+  readonly kind: "ConfigMap" | "Secret";
+  readonly name: string;
+  readonly values: JsonObject;
+}
+
 /** A package, together with the chart values or variables that its references provide. */
 export interface PackageWithValues extends ValidPackage {
   /** The input digest without the values from the cluster. */
   readonly filesInput?: Digest;
   readonly optionalValues?: OptionalValues;
+  readonly references?: readonly GivenValues[];
   /** The values that came from Secrets. */
   readonly confidential?: readonly string[];
   /** The variables of `spec.substituteFrom` among `namesInOverrides`, and those that the package no longer defines. */

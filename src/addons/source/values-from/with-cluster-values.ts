@@ -5,7 +5,7 @@ import { type FoundPackage, packageProblem, type ValidPackage } from "../package
 import { mergedInputOf } from "../packages/input-digest.ts";
 import { OVERRIDES, withClusterVariables, withLostVariables } from "../variables/with-cluster-variables.ts";
 import type { ValuesReference } from "./reference.ts";
-import type { OptionalValues, PackageWithValues, ValuesObject } from "./resolved.ts";
+import type { GivenValues, OptionalValues, PackageWithValues, ValuesObject } from "./resolved.ts";
 import { type Target, valueIn, withTarget } from "./target-path.ts";
 
 export type { OptionalValues, PackageWithValues, ValuesObject };
@@ -50,11 +50,11 @@ function withValuesFrom(
 ): FoundPackage | PackageWithValues {
   const { valuesFrom: references = [] } = found.descriptor.spec;
   const errors: string[] = [];
-  const confidential: unknown[] = [...(found.confidential ?? [])];
   const kept = [...(found.kept ?? [])];
   const optionalValues: Record<string, string> = { ...found.optionalValues };
   const additions: Addition[] = [];
   const clusterLayers: ValuesLayer[] = [];
+  const given: GivenValues[] = [];
   for (const reference of references) {
     const { kind, name, optional } = reference;
     const read = readReference(reference, objectOf(reference), last);
@@ -68,7 +68,7 @@ function withValuesFrom(
     const isLast = "path" in added;
     const own = isLast ? withTarget({}, added) : added.values;
     clusterLayers.push({ source: `${kind} ${name}`, values: own, isConfidential: kind === "Secret", isLast });
-    if (kind === "Secret") confidential.push(...leavesOf(own).map(({ value }) => value));
+    given.push({ kind, name, values: own });
     if (optional === true) optionalValues[read.key] = read.text;
     if (read.isKept) kept.push(`${kind} ${name}`);
   }
@@ -89,10 +89,16 @@ function withValuesFrom(
     ),
     filesInput: found.filesInput ?? found.input,
     clusterLayers,
+    references: (found.references ?? []).concat(given),
     optionalValues,
-    confidential: confidential.filter((value) => typeof value !== "boolean").map(String),
+    confidential: confidentialWith(found, given),
     kept,
   };
+}
+
+function confidentialWith({ confidential = [] }: PackageWithValues, given: readonly GivenValues[]): readonly string[] {
+  const leaves = given.filter(({ kind }) => kind === "Secret").flatMap(({ values }) => leavesOf(values));
+  return [...confidential, ...leaves.flatMap(({ value }) => (typeof value === "boolean" ? [] : String(value)))];
 }
 
 /**

@@ -2,7 +2,7 @@
 import { digestOf } from "../../../kubernetes/object/index.ts";
 import { type FoundPackage, packageProblem, type ValidPackage } from "../packages/find-packages.ts";
 import type { VariablesReference } from "../values-from/reference.ts";
-import type { OptionalValues, PackageWithValues, ValuesObject } from "../values-from/resolved.ts";
+import type { GivenValues, OptionalValues, PackageWithValues, ValuesObject } from "../values-from/resolved.ts";
 import { usedOf } from "./package-variables.ts";
 import type { Variables } from "./substitute-text.ts";
 
@@ -44,6 +44,7 @@ export function withClusterVariables(
   const kept: string[] = [];
   const confidential: string[] = [];
   const optionalValues: Record<string, string> = {};
+  const references: GivenValues[] = [];
   let clusterVariables: Variables = {};
   for (const reference of descriptor.spec.substituteFrom ?? []) {
     const { kind, name, optional } = reference;
@@ -56,6 +57,7 @@ export function withClusterVariables(
     }
     if (Object.keys(own).length === 0) continue;
     clusterVariables = { ...clusterVariables, ...own };
+    references.push({ kind, name, values: own });
     if (kind === "Secret") confidential.push(...Object.values(own));
     if (optional === true) optionalValues[key] = JSON.stringify(own);
     if (object.kind !== "found") kept.push(`${kind} ${name}`);
@@ -72,6 +74,7 @@ export function withClusterVariables(
     filesInput: found.input,
     optionalValues: { ...optionalValues, ...ofOverrides.optionalValues },
     overrideVariables: ofOverrides.variables,
+    references,
     confidential,
     kept,
   };

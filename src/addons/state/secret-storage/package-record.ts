@@ -1,7 +1,7 @@
 import type { Identity, ManifestObject } from "../../../kubernetes/manifest/index.ts";
 import type { Digest } from "../../../kubernetes/object/index.ts";
 import type { ChartVersion, Expiry, KeptRecord, Passwords } from "../../render/index.ts";
-import type { InputParts } from "../../source/index.ts";
+import type { Given, InputParts } from "../../source/index.ts";
 
 /** A reference to an object that a hook creates. `namespace` is ignored for a cluster-scoped kind. */
 export interface HookRef {
@@ -36,6 +36,8 @@ export interface RenderDetails {
   readonly id?: Digest | undefined;
   /** The digest of the secret values that were masked in the rendered objects. */
   readonly secrets?: Digest | undefined;
+  /** The values from Secrets of the cluster. Absent if no value is secret, or if an earlier release has stored the render. */
+  readonly given?: Given | undefined;
   /** The digest of the keys that overrides drop from the values files, if the package has such files. */
   readonly dropped?: Digest | undefined;
   /** The digest of the chart's values, if the files have variables or `$patch`. */

@@ -205,11 +205,10 @@ function needsMasking({ details }: Stored, { secrets }: IdentifiedPackage): bool
 
 /** Whether a render's record must be updated, although its objects stay. Release manifests can move between files. */
 function isBehind(stored: Stored, found: IdentifiedPackage): boolean {
-  const { legacyInput, optionalValues = {} } = stored.details ?? {};
+  const { legacyInput, optionalValues = {}, given = null } = stored.details ?? {};
   if (found.tree === undefined) return legacyInput !== found.legacyInput;
-  return (
-    lacksDigests(stored, found) || !equalJson(optionalValues, found.optionalValues ?? {}) || needsMasking(stored, found)
-  );
+  const hasOtherSources = !equalJson([optionalValues, given], [found.optionalValues ?? {}, found.given ?? null]);
+  return lacksDigests(stored, found) || hasOtherSources || needsMasking(stored, found);
 }
 
 function editRender(context: StepContext, id: number, edit: (render: Stored) => Partial<Stored>): Promise<void> {

@@ -3,6 +3,7 @@ import type { Addon } from "../../decide/index.ts";
 import {
   confidentialValues,
   type FoundPackage,
+  givenOf,
   hasStrayFiles,
   mergedInputOf,
   ownReleaseName,
@@ -13,7 +14,7 @@ import { formerReadingsOf, hasFormerValues, isMadeFrom, type KnownInput } from "
 import type { RenderDetails } from "../../state/secret-storage/index.ts";
 
 /** A package whose `input` is the digest that the state uses for the package's files. */
-export interface IdentifiedPackage extends PackageWithValues, Pick<RenderDetails, "secrets">, KnownInput {
+export interface IdentifiedPackage extends PackageWithValues, Pick<RenderDetails, "secrets" | "given">, KnownInput {
   /** The stored render has other values than these files give now. The package keeps them until its next upgrade. */
   readonly hasDueValues?: boolean;
 }
@@ -49,6 +50,7 @@ function identified(found: PackageWithValues): IdentifiedPackage {
     dropped: descriptor.spec.valuesFiles && digestOf(descriptor.droppedValues ?? []),
     merged: isSameAsInput ? undefined : mergedInputOf(descriptor, tree),
     secrets: values.length === 0 ? undefined : digestOf([...new Set(values)].sort()),
+    given: values.length === 0 ? undefined : givenOf(found),
   };
 }
 
@@ -79,6 +81,7 @@ export function detailsOf(found: IdentifiedPackage): RenderDetails {
     merged: merged === input ? undefined : merged,
     files: tree?.size,
     optionalValues,
+    given: found.given,
     dropped: found.dropped,
     valuesRead: found.valuesRead,
   };

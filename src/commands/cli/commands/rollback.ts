@@ -28,6 +28,7 @@ export const rollbackCommand: Command = {
     ADDON_OPTION,
     REASON_OPTION,
     { name: "dry-run", help: "preview the changes without rolling back" },
+    { name: "restore-secrets", help: "roll back even if that brings back an earlier value of a valuesFrom Secret" },
     YES_OPTION,
     OUTPUT_OPTION,
   ],
@@ -39,25 +40,22 @@ export const rollbackCommand: Command = {
   exitCodes: [
     { code: EXIT.ok, meaning: "the request is stored for the leader" },
     { code: EXIT.changes, meaning: "you answered no" },
-    { code: EXIT.user, meaning: "the revision or add-on does not exist, or a kind is no longer served" },
+    { code: EXIT.user, meaning: "the revision or add-on does not exist, or the rollback is refused" },
   ],
   settings: "history",
   takesDirectory: false,
   async run(invocation) {
     const { operations, settings, io, host, options } = invocation;
     const { revision, addon } = await targetOf(invocation);
+    const target = { revision, addon, ...(options.has("restore-secrets") && { restoresSecrets: true }) };
     if (options.has("dry-run") || isInteractive(invocation)) {
-      await showChanges({ revision, addon }, invocation);
+      await showChanges(target, invocation);
       if (options.has("dry-run")) return EXIT.ok;
       if (!(await isConfirmed(`Roll back ${addon ?? "all add-ons"} to revision ${revision}?`, invocation)))
         return EXIT.changes;
     }
     const isAgreed = options.has("yes") || isInteractive(invocation);
-    const report = await operations.rollback(
-      settings,
-      { revision, addon, reason: options.get("reason"), isAgreed },
-      io,
-    );
+    const report = await operations.rollback(settings, { ...target, reason: options.get("reason"), isAgreed }, io);
     const { printReport } = await import("../print/report.ts");
     const { printRollback } = await import("../print/hold.ts");
     printReport(host, options, { report, print: printRollback });

@@ -4,6 +4,7 @@ import { KeelsonError } from "../../../base/errors/index.ts";
 import { type ManifestObject, ownedBy } from "../../../kubernetes/manifest/index.ts";
 import { addonWithHistory } from "./addon-names.ts";
 import type { HistoryPorts, HistorySet } from "./history-ports.ts";
+import { checkRotatedSecrets } from "./rotated-secrets.ts";
 
 /** What a rollback restores. */
 export interface Restored {
@@ -13,6 +14,15 @@ export interface Restored {
   readonly target: Revision;
 }
 
+/** The rollback that a user asks for. */
+export interface Wanted {
+  readonly revision: number;
+  /** The add-on to roll back. If undefined, the whole set is rolled back. */
+  readonly addon?: string | undefined;
+  /** The rollback may bring back earlier values of the Secrets that packages read. */
+  readonly restoresSecrets?: boolean | undefined;
+}
+
 /**
  * Loads what a rollback of one add-on, or of all, would restore. The revision must have all their objects, and the API
  * server must still serve the kinds that it served then.
@@ -20,10 +30,11 @@ export interface Restored {
  * @throws KeelsonError `NotFound`, or `Refused` if the rollback is not possible
  */
 export async function readRestorable(
-  { client, signal }: HistoryPorts,
+  ports: HistoryPorts,
   set: HistorySet,
-  { revision, addon: text }: { readonly revision: number; readonly addon?: string | undefined },
-): Promise<Restored> {
+  { revision, addon: text, restoresSecrets = false }: Wanted,
+): Promise<Restored & { readonly warnings: readonly string[] }> {
+  const { client, signal } = ports;
   const { revisions, situation, state } = set;
   const place = `revision ${revision}`;
   const refusal = (why: string): KeelsonError =>
@@ -49,7 +60,8 @@ export async function readRestorable(
   const lost = unserved.filter((kind) => !target.unserved?.includes(kind));
   if (lost.length > 0)
     throw refusal(`the API server no longer serves ${lost.join(", ")}, so the revision cannot be applied`);
-  return { addon, target: withCurrentPasswords(set, target) };
+  const warnings = await checkRotatedSecrets(ports, set, { addon, target, restoresSecrets });
+  return { addon, target: withCurrentPasswords(set, target), warnings };
 }
 
 /** A package with data keeps its passwords in a rollback. */

@@ -17,15 +17,12 @@ import {
   requestOf,
 } from "./history-ports.ts";
 import { isAlreadyActive } from "./imported-revision.ts";
-import { readRestorable } from "./restorable.ts";
+import { readRestorable, type Wanted } from "./restorable.ts";
 
 const RESCUE = 'No daemon runs. To apply the rollback without any files, run keelson apply "$(mktemp -d)" --yes --wait';
 
 /** The target of a rollback: the set or an add-on, and a revision. */
-export interface RollbackTarget {
-  readonly revision: number;
-  /** The add-on to roll back. If undefined, the whole set is rolled back. */
-  readonly addon?: string | undefined;
+export interface RollbackTarget extends Wanted {
   readonly reason?: string | undefined;
   /** Whether the user has confirmed the rollback. Required if the revision was imported from an older Keelson release. */
   readonly isAgreed?: boolean;
@@ -46,7 +43,7 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
   const { client, signal } = ports;
   const { revision, by, now, reason } = request;
   const set = await readHistorySet(ports);
-  const { addon, target } = await readRestorable(ports, set, request);
+  const { addon, target, warnings } = await readRestorable(ports, set, request);
   const { contents, isImported } = target;
   if (isImported && request.isAgreed !== true && !(await isAlreadyActive(ports, set, contents))) {
     const message = `revision ${revision} comes from a namespace where others may write: review it (keelson show ${revision}), then pass --yes`;
@@ -59,6 +56,7 @@ export async function requestRollback(ports: HistoryPorts, request: Request & Ro
     ...pinReport({ revision, by, at: now, reason, ...(addon !== undefined && { addon }) }),
     ...(version && { version }),
     ...effect,
+    ...(warnings.length > 0 && { warnings: [...warnings, ...(effect.warnings ?? [])] }),
   };
 }
 

@@ -89,11 +89,12 @@ async function plannerOfLeader(
 /** Previews a rollback. Rejects like {@link readRestorable}. */
 export async function readRollbackPreview(
   ports: HistoryPorts,
-  { revision, addon: text }: RollbackTarget,
+  wanted: RollbackTarget,
   { planner, withinMs, status }: Planning,
 ): Promise<RollbackPreview> {
   const set = await readHistorySet(ports);
-  const restored = await readRestorable(ports, set, { revision, addon: text });
+  const restored = await readRestorable(ports, set, wanted);
+  const { revision } = wanted;
   const { addon } = restored;
   const { possible, staying, ...stored } = await readStoredEffects(ports, set, { ...restored, status });
   const pin = { addon, revision, by: "preview", at: isoOf(systemClock.now()), signal: ports.signal };
@@ -114,6 +115,7 @@ export async function readRollbackPreview(
   // A plan does not name the file of a removed object.
   const files = steps.map((step) => ({ ...step, ...set.state.inventory.get(refKey(step.object))?.member }));
   const warnings = [
+    ...restored.warnings,
     ...stays,
     ...planned.warnings,
     ...(unplanned === undefined ? [] : possible.warnings),
