@@ -48,7 +48,7 @@ export {
   searchedIn,
   textsOf,
 } from "./passwords/fields.ts";
-export { type Choices, keptPasswords, type Obstacle } from "./passwords/keep.ts";
+export { type Choices, keptPasswords } from "./passwords/keep.ts";
 export {
   counterpartsIn,
   exchanged,
@@ -75,7 +75,7 @@ export { keptPems, type Renewal, renewalAmong } from "./passwords/renewals.ts";
 export type { Shapes } from "./passwords/shapes.ts";
 export { Substitution } from "./passwords/substitution.ts";
 export { siblingsAmong } from "./passwords/users.ts";
-export type { Past } from "./passwords/value.ts";
+export type { Obstacle, Past } from "./passwords/value.ts";
 export { unmatchedEntries } from "./patches.ts";
 export { type AssumedApis, apiNamesOf, NO_APIS, pluralOf } from "./promised-crds.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";

@@ -1,4 +1,4 @@
-// What `matching.ts` and `keep.ts` know of one generated value, and of the past.
+// One generated value of a new render, the past that it is compared with, and why it may not be written.
 import type { Part } from "./passwords.ts";
 import type { Earlier, Generated, Predecessor } from "./predecessors.ts";
 import type { Slot } from "./shapes.ts";
@@ -28,6 +28,29 @@ export interface Value {
   source?: Value;
   /** Each render generates it again. */
   isRenewed?: boolean;
+}
+
+/**
+ * Why a field cannot be written.
+ *
+ * - `edited`: keeping its value would lose an edit.
+ * - `merged`, `new`: it would contradict another field.
+ * - `unknown`: an edit may concern it.
+ * - `reordered`: it is numbered, and may now belong to another owner.
+ * - `replaces`: it gets a new value, while the value of the field `other` is lost or has to be generated again.
+ */
+export interface Obstacle {
+  readonly id: string;
+  readonly cause: "edited" | "merged" | "new" | "unknown" | "reordered" | "replaces";
+  readonly other?: string;
+}
+
+/** Whether the chart has generated it for nobody who had a value before. */
+export function isNew(value: Value): boolean {
+  const { field, slot, predecessor, source, isRenewed } = value;
+  if (source !== undefined) return isNew(source);
+  const isOfLookup = slot.followsLookup === true && field.shape.isLookedUp !== true;
+  return predecessor === undefined && isRenewed !== true && !isOfLookup;
 }
 
 /** A name, a label or an annotation has no value of its own. A salted hash there is the exception, as it cannot be copied. */
