@@ -30,22 +30,25 @@ export { MAX_RENDERS } from "./lapsed/search.ts";
 export { withMasksOf } from "./masking.ts";
 export { isAllMaskedWarning } from "./masking-failure.ts";
 export { readSchemas, resolvedSchema, schemaOfKind } from "./open-api.ts";
+export { type Computed, keptAmong, unexplainedAmong, withKeptPems } from "./passwords/computed.ts";
 export {
   describeField,
   type Field,
   fieldsOf,
+  fieldsWithOrdersOf,
   isSecretData,
   isSetting,
   keepsTimes,
   leavesIn,
   mapFields,
+  mapFieldsWithOrders,
   placeOf,
   placeOfField,
   roleOf,
   searchedIn,
   textsOf,
 } from "./passwords/fields.ts";
-export { type Choices, keptPasswords, type Obstacle } from "./passwords/keep.ts";
+export { type Choices, keptPasswords } from "./passwords/keep.ts";
 export {
   counterpartsIn,
   exchanged,
@@ -56,13 +59,23 @@ export {
   rewritten,
   withDropped,
 } from "./passwords/passwords.ts";
+export { mayHavePem, type Pem, pemsIn } from "./passwords/pem.ts";
 export { type Generated, generatedIn, passwordsIn } from "./passwords/predecessors.ts";
 export { completing, hiding, lookupPathOf } from "./passwords/probe-lookups.ts";
-export { type Findings, findGenerated, isUntouched, NO_FINDINGS, type Probe } from "./passwords/probes.ts";
+export {
+  type Comparison,
+  type Findings,
+  findGenerated,
+  isUntouched,
+  NO_FINDINGS,
+  type Probe,
+  recipeOf,
+} from "./passwords/probes.ts";
+export { keptPems, type Renewal, renewalAmong } from "./passwords/renewals.ts";
 export type { Shapes } from "./passwords/shapes.ts";
 export { Substitution } from "./passwords/substitution.ts";
 export { siblingsAmong } from "./passwords/users.ts";
-export type { Past } from "./passwords/value.ts";
+export type { Obstacle, Past } from "./passwords/value.ts";
 export { unmatchedEntries } from "./patches.ts";
 export { type AssumedApis, apiNamesOf, NO_APIS, pluralOf } from "./promised-crds.ts";
 export { type ChartReference, helmRegistryConfig, helmRepositories, packageChart, pullChart } from "./pull-chart.ts";
