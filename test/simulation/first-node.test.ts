@@ -281,7 +281,7 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
     ["a way fails on all nodes", { failingWays: ["name"] }, "neither can one on a node with the earlier version"],
     ["its Pods do not start", { hasOwnImage: false }, "a test Pod did not run"],
   ])("repeats its test for ten minutes if %s after the replacement", async (_, conditions, why) => {
-    for (const minutes of [4, 13])
+    for (const minutes of [4, 15])
       await withCluster({}, async (cluster) => {
         cluster.write("2");
         await cluster.runs("1,1,2,1");
