@@ -399,7 +399,7 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
     }),
   );
 
-  it("is pending in the commit status, with its node and time", () =>
+  it("is pending in the commit status, with its node", () =>
     withCluster({}, async (cluster) => {
       const said: string[] = [];
       await cluster.stop();
@@ -416,7 +416,7 @@ describe("a trial on one node", { timeout: 600_000 }, () => {
 
       await cluster.until("success", () => said.at(-1)?.startsWith("success"));
 
-      expect(said.join("\n")).toMatch(/^pending: .*agent is on trial on node n3, 2m left/m);
+      expect(said.filter((line) => /^pending: .*agent is on trial on node n3/.test(line))).toHaveLength(1);
       expect(said.at(-1)).toContain("(2,2,2,2)");
     }));
 

@@ -255,6 +255,43 @@ describe("a commit's status", () => {
     expect(states()).toEqual(["a pending", "b pending", "a error", "b pending"]);
   });
 
+  it("sends no pending between a crash and its rollback, and one if the failure has ended", async () => {
+    const { states, channel } = await statuses();
+    const crashed = report(A, [{ state: "failed" }], CRASHED);
+    const unready = report(A, [{ healthy: false }]);
+
+    await show(channel, 0, crashed);
+    await show(channel, SECOND, unready);
+    await show(channel, 2 * SECOND, crashed);
+    await show(channel, 9 * SECOND, unready);
+    expect(states()).toEqual(["a failure"]);
+    await show(channel, MINUTE, unready);
+
+    expect(states()).toEqual(["a failure", "a pending"]);
+  });
+
+  it("does not blame a fix that is being rendered, and sends a trial's countdown once", async () => {
+    const { states, channel } = await statuses();
+
+    await show(channel, 0, report(B, [{ state: "failed", stage: "rendering", asDeclared: false }], CRASHED));
+    for (const left of [90, 60, 30]) {
+      const trial = verdict("unproven", { kind: "trial", node: "n1", leftMs: left * SECOND, doing: "it is ready" });
+      await show(channel, (100 - left) * SECOND, report(B, [{}], trial));
+    }
+
+    expect(states()).toEqual(["b pending", "b pending"]);
+  });
+
+  it("gives no error to a commit that has had a success", async () => {
+    const { states, channel } = await statuses();
+    for (const now of [0, 10 * MINUTE]) await show(channel, now, report(A));
+
+    await show(channel, 11 * MINUTE, report(A, [{ healthy: false }]));
+    await show(channel, 12 * MINUTE, report(B));
+
+    expect(states()).toEqual(["a pending", "a success", "a pending", "b pending"]);
+  });
+
   it("goes on with its time under a new leader, and after an outage", async () => {
     const { make, states, channel } = await statuses();
     for (const now of [0, 6 * MINUTE + SECOND]) await show(channel, now, report(A));

@@ -65,6 +65,10 @@ export class CommitStatus implements Channel {
   #passed: string | undefined;
   /** Set until a new leader has found the set as the last one left it. `until` is a monotonic time. */
   #takeOver: { until?: number } | undefined;
+  /** The last commit that has ever had a `success`. */
+  #succeeded: string | undefined;
+  /** The monotonic time since which the last `failure` has no longer held. */
+  #failureEndedAt: number | undefined;
   #unansweredAt: number | undefined;
   #ref: string | undefined;
 
@@ -93,6 +97,7 @@ export class CommitStatus implements Channel {
     const { entries, open = [], ready } = recordIn(status, this.annotation, UNSENT);
     this.#ready = ready && { generation: ready.generation, ms: ready.ms };
     this.#passed = ready?.passed;
+    this.#succeeded = ready?.passed;
     this.#takeOver = ready && {};
     for (const { commit, ...verdict } of entries) this.#unsent.set(commit, verdict);
     for (const { commit } of entries.filter(({ state }) => state === "pending")) this.#open.set(commit, undefined);
@@ -112,6 +117,7 @@ export class CommitStatus implements Channel {
     if (isOther || (lack !== undefined && lack !== UNANSWERED)) this.#ready = undefined;
     this.#ready = this.#countedUpTo(sight, lack);
     const verdict = lack ?? (await this.#verdictOnReady(sight, commit));
+    if (this.#isDoubtful(verdict, now)) return AGAIN_MS;
     this.#set(commit, verdict, now);
     const { ms = 0 } = this.#ready ?? {};
     const restMs = lack === undefined ? this.#options.stableMs - ms : 0;
@@ -135,6 +141,13 @@ export class CommitStatus implements Channel {
       };
     // The status in memory is as old as the API server's last answer, so ask the server before a success.
     return (await isAnswering()) ? success : UNANSWERED;
+  }
+
+  /** Whether a failure may only seem to be over, as between a crash and its rollback. */
+  #isDoubtful({ state }: CommitVerdict, now: number): boolean {
+    const isOver = this.#last?.state === "failure" && state === "pending";
+    this.#failureEndedAt = isOver ? (this.#failureEndedAt ?? now) : undefined;
+    return now < (this.#failureEndedAt ?? -Infinity) + AGAIN_MS;
   }
 
   get #stepMs(): number {
@@ -197,6 +210,7 @@ export class CommitStatus implements Channel {
   #noteSent(commit: string, sent: Unsent, pipeline: number | undefined): void {
     const next = this.#unsent.get(commit);
     if (sent.state === "success" && next === sent) this.#passed = commit;
+    if (sent.state === "success") this.#succeeded = commit;
     if (next === sent || (next?.state === "replaced" && sent.state !== "pending")) this.#unsent.delete(commit);
     if (sent.state === "pending" || this.#unsent.get(commit)?.state === "pending") this.#open.set(commit, pipeline);
     else this.#open.delete(commit);
@@ -209,12 +223,14 @@ export class CommitStatus implements Channel {
     this.#last = undefined;
   }
 
-  /** A pending status would keep its pipeline unfinished for good. */
+  /** A pending status would keep its pipeline unfinished for good. Without a pipeline, a commit that has passed once gets no `error`. */
   #endReplaced(newest: string): void {
-    const description = `Replaced by commit ${newest.slice(0, 12)} before it had a result`;
-    for (const commit of this.#open.keys())
-      if (commit !== newest && (this.#unsent.get(commit)?.state ?? "pending") === "pending")
-        this.#unsent.set(commit, { state: "replaced", description });
+    const description = `Replaced by commit ${newest.slice(0, 12)} while it was pending`;
+    for (const [commit, pipeline] of this.#open) {
+      if (commit === newest || (this.#unsent.get(commit)?.state ?? "pending") !== "pending") continue;
+      if (commit === this.#succeeded && pipeline === undefined) this.#open.delete(commit);
+      else this.#unsent.set(commit, { state: "replaced", description });
+    }
   }
 
   #set(commit: string, { cause, ...verdict }: CommitVerdict, now: number): void {

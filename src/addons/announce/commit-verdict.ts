@@ -2,7 +2,7 @@
 // titles, and never a cause's detail, which can quote the API server or a Pod. Pure.
 import { causesOf } from "../explain/index.ts";
 import { hasAccepted, isRejectedWhole, lackOf } from "../status/condition.ts";
-import type { StatusReport } from "../status/status-reports.ts";
+import type { AddonStatus, StatusReport } from "../status/status-reports.ts";
 
 /** The state of a commit in one cluster. */
 export interface CommitVerdict {
@@ -12,10 +12,13 @@ export interface CommitVerdict {
   readonly cause: string;
 }
 
+const APPLYING = verdict("pending", "applying", undefined, "The commit is being applied");
+
 /** Why `keelson wait --commit` would not pass. Undefined if it would, apart from the excuses of unready workloads. */
 export function lackOfCommit(report: StatusReport, commit: string): CommitVerdict | undefined {
   if (lackOf(report, commit, true) === undefined) return undefined;
-  return failureOf(report, commit) ?? waiting(report);
+  const isKnown = report.hold !== undefined || hasAccepted(report, commit) || report.problems.length > 0;
+  return failureOf(report, commit) ?? (isKnown ? waiting(report) : APPLYING);
 }
 
 /** Names the first thing that a set waits for. */
@@ -23,15 +26,22 @@ export function waiting(report: StatusReport): CommitVerdict {
   const { addons = [], hold, pins = [] } = report;
   const pin = hold ?? pins.find(({ automatic }) => !automatic);
   if (pin !== undefined) return verdict("pending", "resume", pin.addon, "The commit waits for keelson resume");
+  if (addons.some(isOnItsWay)) return APPLYING;
   const inOrder = new Set(addons.flatMap(({ name, asDeclared, healthy }) => (asDeclared && healthy ? name : [])));
   const cause = causesOf(report, { now: 0 }).find(
     ({ addon = "", kind }) => kind === "unproven" || (!inOrder.has(addon) && kind !== "skipped"),
   );
-  if (cause === undefined) return verdict("pending", "applying", undefined, "The commit is being applied");
+  if (cause === undefined) return APPLYING;
   // The title of a problem without a file would mislead.
   const title = cause.kind === "error" && cause.file === undefined ? "An error: see keelson status" : cause.title;
-  // The title of a trial has its node and the time left.
-  return verdict("pending", cause.kind === "unproven" ? title : cause.kind, cause.addon, title);
+  // A trial's countdown is not worth a status.
+  const text = title.replace(/, \S+ left/, "");
+  return verdict("pending", cause.kind === "unproven" ? text : cause.kind, cause.addon, text);
+}
+
+/** Whether an add-on's next version is about to become active. What is wrong with the active one is then not the commit's fault. */
+function isOnItsWay({ stage }: AddonStatus): boolean {
+  return stage === "rendering";
 }
 
 function failureOf(report: StatusReport, commit: string): CommitVerdict | undefined {
@@ -48,7 +58,10 @@ function failureOf(report: StatusReport, commit: string): CommitVerdict | undefi
   }
   const failed = addons.find(({ stage, state }) => stage === "failed" || state === "broken");
   if (failed === undefined) {
-    const cause = causesOf(report, { now: 0 }).find(({ kind }) => kind === "failed");
+    const replaced = new Set(addons.flatMap((each) => (isOnItsWay(each) || each.stage === "hooks" ? each.name : [])));
+    const cause = causesOf(report, { now: 0 }).find(
+      ({ kind, addon = "" }) => kind === "failed" && !replaced.has(addon),
+    );
     return cause && verdict("failure", "verdict", cause.addon, cause.title);
   }
   const { name, failedHook, stage, reasonKind = "error", title = "It has failed" } = failed;
