@@ -12,6 +12,7 @@ import type { RenderRequest } from "./renders.ts";
 import { isRefused, restoredVersion } from "./rollback.ts";
 import {
   type Check,
+  type CheckResult,
   isFrozen,
   type Named,
   named,
@@ -74,7 +75,7 @@ export type Reason =
   | { readonly kind: "taking-over" }
   | { readonly kind: "checking" }
   /** `digest` names the version. */
-  | { readonly kind: "refused"; readonly rejections: readonly Rejection[]; readonly digest: string }
+  | ({ readonly kind: "refused"; readonly digest: string } & Pick<CheckResult, "rejections" | "awaits">)
   | { readonly kind: "unanswered"; readonly objects: readonly Rejection[]; readonly digest: string }
   | { readonly kind: "hooks" }
   /** The DaemonSet `key` needs a trial, which cannot begin. Without `why`, that is not known yet. */
@@ -352,9 +353,9 @@ function afterCheck(situation: Situation, claim: Claim): Choice | undefined {
   if (check === undefined) return undefined;
   const result = situation.cluster.checkResultOf(check);
   if (result === undefined) return { reason: { kind: "checking" }, check };
-  const { rejections, unanswered } = result;
+  const { rejections, unanswered, awaits } = result;
   const digest = checkDigestOf(claim.version);
-  if (rejections.length > 0) return { reason: { kind: "refused", rejections, digest }, check };
+  if (rejections.length > 0) return { reason: { kind: "refused", rejections, digest, awaits }, check };
   return unanswered.length === 0 ? undefined : { reason: { kind: "unanswered", objects: unanswered, digest }, check };
 }
 

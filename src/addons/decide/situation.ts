@@ -287,6 +287,8 @@ export interface CheckResult {
   readonly rejections: readonly Rejection[];
   /** The objects whose dry run has no answer yet. The `message` is the error of the request. */
   readonly unanswered: readonly Rejection[];
+  /** Set if the rejected objects only lack their Namespace or kind, which this package may still turn out to declare. */
+  readonly awaits?: AddonName | undefined;
 }
 
 /** An object that has not passed its dry run. */

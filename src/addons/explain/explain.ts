@@ -163,7 +163,17 @@ function rolledBackTo(pin: PinFacts, which: string): string {
   return `rolled back to revision ${pin.revision}${which}: to end that, run ${commandLine(resume(pin))}`;
 }
 
-function refused({ rejections, digest }: Of<"refused">, { name }: Subject): Explanation {
+function refused({ rejections, digest, awaits }: Of<"refused">, { name }: Subject): Explanation {
+  if (awaits !== undefined)
+    return {
+      kind: "blocked",
+      stage: "waiting",
+      title: `Its upgrade waits for package ${awaits}`,
+      detail: `waiting for package ${awaits}, which may add what it lacks, so the active version stays: ${describeRejections(rejections)}`,
+      clause: `waiting for package ${awaits}`,
+      ends: "by-itself",
+      next: [skipCheck(name, digest)],
+    };
   return {
     kind: "blocked",
     stage: "failed",

@@ -18,7 +18,7 @@ import { withinInterval } from "../../state/config-maps/retry.ts";
 import { Grounds } from "./grounds.ts";
 import { type Finding, runCheck } from "./run-check.ts";
 import { EXCUSED_AFTER_MS, resultOf, type Silence, silenceAfter } from "./silence.ts";
-import { suppliersOf } from "./suppliers.ts";
+import { suppliersOf, unknownSupplierOf } from "./suppliers.ts";
 import { type CheckPorts, type Surroundings, surroundingsOf } from "./surroundings.ts";
 import { type Tried, type Verdict, verdictOn } from "./verdict.ts";
 
@@ -80,6 +80,7 @@ export class Checks {
   isDue(check: Check): boolean {
     const result = this.#resultOf(check);
     if (result === undefined || result.retryAt <= this.#ports.clock.monotonic()) return true;
+    if (result.awaits !== undefined && unknownSupplierOf(this.#ports.view, check.addon) === undefined) return true;
     return result.retry !== this.#retryOf(check.addon) || result.grounds.haveChanged(result.rejections);
   }
 
@@ -98,6 +99,8 @@ export class Checks {
     const grounds = new Grounds(this.#ports, check);
     // Admission may not have seen the change yet, so the back-off begins again.
     const earlier = before?.grounds.haveChanged(before.rejections) === false ? before.backoff : undefined;
+    // A package that ends its render during the round is not among the round's suppliers.
+    const unknown = unknownSupplierOf(this.#ports.view, check.addon);
     const round = { check, situation, only: remainingOf(before, basis) };
     const { findings, suppliers } = await runCheck(this.#ports, round, term);
     grounds.allowFor(suppliers);
@@ -116,7 +119,19 @@ export class Checks {
       silence === undefined || result.rejections.length > 0 ? Infinity : silence.since + EXCUSED_AFTER_MS;
     const retryAt = isFinal ? Infinity : Math.min(clock.monotonic() + backoff.next(), excusedAt);
     const id = this.#idOf(check);
-    this.#results.set(check.addon, { ...result, id, silence, firstAt, basis, grounds, retry, backoff, retryAt });
+    const awaits = isHomeless(result) ? unknown : undefined;
+    this.#results.set(check.addon, {
+      ...result,
+      awaits,
+      id,
+      silence,
+      firstAt,
+      basis,
+      grounds,
+      retry,
+      backoff,
+      retryAt,
+    });
   }
 
   /** Forgets the results that no longer count, except for the packages in `busy`, which are running a step. */
@@ -211,6 +226,10 @@ export class Checks {
   #retryOf(name: string): number | undefined {
     return this.#ports.view.control.packages?.get(name)?.retry;
   }
+}
+
+function isHomeless({ rejections }: Pick<Result, "rejections">): boolean {
+  return rejections.length > 0 && rejections.every((each) => each.isHomeless);
 }
 
 function hasPassed({ rejections, unanswered }: CheckResult): boolean {

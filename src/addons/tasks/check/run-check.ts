@@ -25,7 +25,7 @@ import { failureText } from "../../health/readers/failure-text.ts";
 import { isNoAnswer, isOfWebhook } from "../../situation/answers.ts";
 import { declare } from "../../situation/engine-feed.ts";
 import { secretObjects } from "../../state/store/index.ts";
-import { mayEndRejection } from "./cures.ts";
+import { isBuiltIn, mayEndRejection } from "./cures.ts";
 import type { Supplier } from "./suppliers.ts";
 import { type CheckPorts, type Surroundings, surroundingsOf } from "./surroundings.ts";
 import { type Tried, unanswered, type Verdict, verdictOn } from "./verdict.ts";
@@ -46,6 +46,8 @@ export interface Finding extends Rejection {
   readonly digest: Digest;
   /** `webhook`: the object's dry run got no answer because of a webhook. `unsent`: other dry runs took all the time. */
   readonly kind: "rejected" | "unanswered" | "webhook" | "unsent";
+  /** Set for a rejected object that lacks its Namespace or kind. */
+  readonly isHomeless?: boolean;
   /** For a rejected object: whether one of these changes may end the rejection. */
   readonly dependsOn?: (changes: readonly Supplier[]) => boolean;
 }
@@ -103,7 +105,8 @@ export async function runCheck(ports: CheckPorts, { check, situation, only }: Ro
     const finding = { kind, digest: manifest.digest, key: refKey(ref), file, line, message, fields } as const;
     if (verdict.kind !== "rejected" || desired === undefined) return finding;
     const refused = { ...around.subjectOf(desired), error, judge: verdict.judge ?? { webhooks: [] } };
-    return { ...finding, dependsOn: (suppliers) => mayEndRejection({ ...refused, suppliers }) };
+    const isHomeless = error.code === "NamespaceNotFound" || (error.code === "NoMatch" && !isBuiltIn(ref));
+    return { ...finding, isHomeless, dependsOn: (suppliers) => mayEndRejection({ ...refused, suppliers }) };
   };
   try {
     // If discovery fails, each object reports that failure itself.

@@ -42,6 +42,9 @@ const COMING: ReadonlySet<Reason["kind"] | undefined> = new Set([
   "hooks",
 ] as const);
 
+/** With these reasons, an add-on's new version is on its way, but is no supplier yet. */
+const UNKNOWN: ReadonlySet<Reason["kind"] | undefined> = new Set(["rendering", "before-trial"] as const);
+
 /**
  * The changes of a version, and the changes that the rest of the set has yet to make. One commit often changes a policy
  * or a CRD in one add-on, and the objects that need it in another add-on.
@@ -60,6 +63,17 @@ export function suppliersOf(
   return [...new Map(changes.map((change) => [change.key, change])).values()]
     .map((change) => supplierOf(view, change))
     .filter(({ manifest, isNew }) => manifest !== undefined || !isNew);
+}
+
+/** A package whose new objects are not known yet, and that does not wait for the add-on `own`. */
+export function unknownSupplierOf(view: SetView, own: string): string | undefined {
+  const isComing = (name: string, seen: readonly string[]): boolean => {
+    const { reason } = view.choiceOf(name) ?? {};
+    if (seen.includes(name) || view.situation.leader.hasFailed?.(name) === true) return false;
+    if (reason?.kind !== "dependency") return seen.length > 1 || UNKNOWN.has(reason?.kind);
+    return reason.after.every((each) => isComing(each, [...seen, name]));
+  };
+  return view.state.addons.keys().find((name) => isComing(name, [own]));
 }
 
 /** The changes that have become active since the set had the inventory `earlier`, whether or not they are written. */
