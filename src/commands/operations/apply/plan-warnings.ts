@@ -10,8 +10,8 @@ import {
 } from "../../../addons/index.ts";
 import { isAllMaskedWarning } from "../../../addons/render/index.ts";
 import { formatDuration } from "../../../base/async/index.ts";
-import { isFromCrds } from "../../../kubernetes/manifest/index.ts";
-import { describeRef, parseRefKey, refKey } from "../../../kubernetes/object/index.ts";
+import { isFromCrds, treeOf } from "../../../kubernetes/manifest/index.ts";
+import { describeRef, parseRefKey, pathOf, refKey } from "../../../kubernetes/object/index.ts";
 import { describeIdleTag } from "../add/oci-tag.ts";
 import type { PlanReport, StepReport } from "../reports.ts";
 
@@ -80,7 +80,13 @@ function ofTrials({ view, keeper }: SetParts, isReview: boolean): Warnings {
       const limit = changesNodes(view.bodies.get(keeper.stored.inventory.get(key)?.member), manifest)
         ? ". A trial cannot hold back the change of its node selector, affinity or tolerations: each node that no longer matches loses its Pod at once"
         : "";
-      return { addon: name, message: message + limit };
+      const declared = view.bodies.get(claim.version.manifests.members.get(key));
+      const maxSurge = pathOf(declared && treeOf(declared), "spec", "updateStrategy", "rollingUpdate", "maxSurge");
+      const gap =
+        Number.parseInt(String(maxSurge), 10) > 0
+          ? ". Despite maxSurge, that node loses its Pod before the new one starts"
+          : "";
+      return { addon: name, message: message + gap + limit };
     });
   });
 }
