@@ -69,6 +69,7 @@ export async function readSet(
         addon,
         isRollback,
         liveMarkerOf: () => undefined,
+        livePodsOf: () => undefined,
         isInSet: (key) => state.inventory.has(key),
       }),
     limits: limitsOf(state, revisions?.limit ?? state.notes.get(state.revision)?.limit ?? 0),

@@ -63,18 +63,20 @@ export function configChangesOf(
   });
 }
 
-/** How a workload reads a change. Empty if it does not. */
+/** How a workload reads a change. Empty if it does not. Under `restart`, it may fetch the keys that it does not name. */
 export function usesOf(
   { ref, keys, presence }: ConfigChange,
   workload: ObjectRef,
   manifest: ManifestObject,
+  addon: Addon | undefined,
 ): readonly ConfigUse[] {
   if (workload.namespace !== ref.namespace || !manifest.body.includes(ref.name)) return [];
+  const changed = policyOf(manifest, addon) === "restart" ? undefined : keys;
   return configUsesOf(treeOf(manifest)).filter(
     ({ kind, name, key, isOptional }) =>
       kind === ref.kind &&
       name === ref.name &&
-      (presence === undefined ? key === undefined || keys?.has(key) !== false : isOptional),
+      (presence === undefined ? key === undefined || changed?.has(key) !== false : isOptional),
   );
 }
 

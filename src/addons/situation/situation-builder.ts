@@ -130,6 +130,7 @@ export class SituationBuilder {
           addon,
           isRollback,
           liveMarkerOf: (key) => this.#view.rowOf(key)?.live?.configRevision,
+          livePodsOf: (key) => this.#view.rowOf(key)?.live?.pods?.wanted,
           isInSet: (key) => state.inventory.has(key),
         }),
       stagedOf: (addon, member, running) => stagedOf(bodies, addon, [member, running]),

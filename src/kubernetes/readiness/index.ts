@@ -37,5 +37,6 @@ export {
 export { type PodProblem, podProblem } from "./pod-problem.ts";
 export { rolloutProgress } from "./progress.ts";
 export { readinessOf } from "./readiness.ts";
+export { rollsSafely } from "./rolls-safely.ts";
 export type { Readiness, ReadinessKind } from "./verdict.ts";
 export { type NextEvidence, nextEvidence, whyUnready } from "./why-unready.ts";

@@ -9,6 +9,7 @@ const READERS = {
   "sub-path": { volumeMounts: [{ name: "v", mountPath: "/a", subPath: "a" }] },
   "other-key": { volumeMounts: [{ name: "v", mountPath: "/b", subPath: "b" }] },
   mounted: { volumeMounts: [{ name: "v", mountPath: "/s" }] },
+  single: { volumeMounts: [{ name: "v", mountPath: "/s" }], ports: [{ containerPort: 53, hostPort: 53 }] },
   unrelated: {},
 };
 const LABELS = { "addonmanager.kubernetes.io/mode": "Reconcile" };
@@ -58,8 +59,8 @@ async function installed(files: Files) {
 
 describe("a changed key of a Secret", { timeout: 60_000 }, () => {
   it.each([
-    ["in a package", descriptor(), ["env", "env-from", "sub-path"]],
-    ["with restart", descriptor("restart"), ["env", "env-from", "mounted", "sub-path"]],
+    ["in a package", descriptor(), ["env", "env-from", "mounted", "sub-path"]],
+    ["with restart", descriptor("restart"), ["env", "env-from", "mounted", "other-key", "single", "sub-path"]],
     ["with ignore", descriptor("ignore"), []],
     ["in plain manifests", {}, []],
   ])("%s rolls exactly the expected workloads", async (_, files, expected) => {
@@ -77,14 +78,14 @@ describe("a changed key of a Secret", { timeout: 60_000 }, () => {
     const { steps, warnings } = JSON.parse((await run("plan DIR -o json")).out);
 
     expect(steps.filter((step: { restarts?: unknown }) => step.restarts)).toMatchObject(
-      ["env", "env-from", "sub-path"].map((name) => ({ object: { name } })),
+      ["env", "env-from", "mounted", "sub-path"].map((name) => ({ object: { name } })),
     );
-    expect(warnings).toMatchObject([{ message: expect.stringContaining("default/mounted, which reads it") }]);
+    expect(warnings).toMatchObject([{ message: expect.stringContaining("default/single, which reads it") }]);
   });
 
   it.each([
-    [undefined, ["optional"]],
-    ["restart", ["file", "optional"]],
+    [undefined, ["file", "optional"]],
+    ["ignore", []],
   ])("is also a new Secret, if its reference is optional (policy: %s)", async (policy, expected) => {
     const optional = { envFrom: [{ secretRef: { name: "s", optional: true } }] };
     const all = objects("one", { readers: { optional, required: READERS["env-from"], file: READERS.mounted } });

@@ -114,7 +114,8 @@ function configSubjects({ state, bodies }: View, change: VersionChange): readonl
   );
   return workloadsOf(state).flatMap(({ key, ref, member }): readonly Subject[] => {
     const manifest = bodies.get(member);
-    const read = manifest === undefined ? [] : changes.filter((each) => usesOf(each, ref, manifest).length > 0);
+    const owner = state.addons.get(state.inventory.get(key)?.addon ?? "");
+    const read = manifest === undefined ? [] : changes.filter((each) => usesOf(each, ref, manifest, owner).length > 0);
     if (!isRolling(ref)) {
       // A CronJob that is new itself has its subject already, and may only have been taken over.
       const isChanged = read.length > 0 && inventory.has(key) && member.isEnsureExists !== true;

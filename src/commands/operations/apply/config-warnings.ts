@@ -44,7 +44,7 @@ export function configWarnings(
   );
   return changes.flatMap(({ name, change }) =>
     staying.flatMap(({ key, ref, manifest }) => {
-      if (usesOf(change, ref, manifest).length === 0) return [];
+      if (usesOf(change, ref, manifest, addons.get(inventory.get(key)?.addon ?? "")).length === 0) return [];
       const canRoll = inventory.get(key)?.addon === name && change.presence !== "removed";
       const choices = canRoll ? "ignore, or to restart in this same change" : "ignore";
       const message = `${describeRef(change.ref)} changes, but ${describeRef(ref)}, which reads it, does not restart. The change is unproven until one of its Pods has, unless you set ${ON_CONFIG_CHANGE_ANNOTATION} to ${choices}`;
