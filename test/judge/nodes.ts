@@ -20,9 +20,9 @@ export class Node {
   isTainted = false;
   /** Its Pods are evicted, apart from those of DaemonSets. */
   isDraining = false;
-  deletedAt = Infinity;
+  deletedAt: number = Infinity;
   /** When it was last cordoned, silent or gone. */
-  disturbedAt = -Infinity;
+  disturbedAt: number = -Infinity;
   lostAt: number | undefined;
   #readySince: number;
   #boot = 1;
