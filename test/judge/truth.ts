@@ -77,8 +77,13 @@ export class Truth {
     const { version, settings } = this.#plan;
     const { record, verdict, last } = leader;
     const said = `${record.phase.kind}: ${verdict?.findings.map(({ kind }) => kind) ?? last?.upgrade?.suspended ?? last?.unready?.reason}`;
+    // Kubernetes replaces no Pod while those of new nodes use up maxUnavailable.
+    const isStalled = this.#cluster.pods.some(({ template, node }) => template === 1 && node.createdAt < 0);
+    if (this.isGood && isStalled && last?.upgrade?.suspended?.includes("waits for the new node"))
+      return { kind: "right", what: "Kubernetes never ends the rollout of a good version" };
     if (this.isGood) return { kind: "wrong", what: `a good version never passes (${said})` };
-    if (record.phase.kind !== "failed" && verdict === undefined && last?.unready === undefined)
+    const isWatched = record.lastLook?.isCounting === true;
+    if (record.phase.kind !== "failed" && verdict === undefined && last?.unready === undefined && !isWatched)
       return { kind: "wrong", what: `nothing says why a bad version waits (${said})` };
     const mustReturn =
       (settings.limit > 0 || settings.trial > 0) && ["never-ready", "crashes-at-once"].includes(version);
@@ -111,18 +116,20 @@ export class Truth {
     this.#brokenNodesSince = areBroken ? Math.min(now, this.#brokenNodesSince) : Infinity;
   }
 
-  readonly #hasVersion = ({ template, containers }: Pod): boolean =>
-    template > 1 || containers.some(({ runs }) => runs.at(-1)?.config === 2);
+  readonly #hasVersion = ({ template, createdAt, containers }: Pod): boolean =>
+    template > 1 ||
+    (this.#plan.change === "config" && createdAt > 0) ||
+    containers.some(({ runs }) => runs.at(-1)?.config === 2);
 
   /** A good version has failed, or is rolled back. */
   #blamed(reason: string): Result {
     const { now } = this.#cluster;
-    const { settings } = this.#plan;
+    const { settings, version } = this.#plan;
     const isCrash = /crash|exit code/.test(reason);
     const cause =
       (/has left the trial before it/.test(reason) && this.#trialNodes.size > 1 && UNDECIDABLE.trialNodes) ||
       (!isCrash && this.#lostAt > now - (settings.limit || 600) && UNDECIDABLE.lostNode) ||
-      (isCrash && this.#hadLateNode && now < NODE_STARTS + STABLE && UNDECIDABLE.lateNode);
+      ((isCrash || version === "slow") && this.#hadLateNode && now < NODE_STARTS + STABLE && UNDECIDABLE.lateNode);
     return cause
       ? { kind: "undecidable", what: cause }
       : { kind: "wrong", what: `a good version is blamed: ${reason}` };
@@ -144,6 +151,11 @@ export class Truth {
       : { kind: "right", what: "a bad version is rolled back" };
   }
 
+  get #hasStartedWithApply(): boolean {
+    const runs = this.#cluster.pods.flatMap(({ containers }) => containers.flatMap((each) => each.runs));
+    return this.#plan.change === "config" && runs.some(({ startedAt }) => startedAt === 0);
+  }
+
   get #hasOldNode(): boolean {
     return this.#cluster.pods.some(
       (pod) => pod.node.startedAt <= 0 && pod.node.down === undefined && this.#hasVersion(pod),
@@ -154,6 +166,9 @@ export class Truth {
     const { settings, version } = this.#plan;
     const { now, pods } = this.#cluster;
     const watch = Math.max(settings.limit, settings.stable);
+    // The cluster records whole seconds, so a container that has started just before the apply seems to have its change.
+    if (this.#seenSeconds < watch - STABLE && this.#hasStartedWithApply)
+      return { kind: "undecidable", what: UNDECIDABLE.lateNode };
     if (this.#seenSeconds < watch - STABLE)
       return { kind: "wrong", what: "it has passed before it was seen for its whole time" };
     if (this.isGood) {

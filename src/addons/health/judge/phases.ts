@@ -55,7 +55,13 @@ export function nextPhase(
     return staying(phaseOf({ ...run, phase: { ...run.phase, watchedMs } }), true, dueInMs);
   }
   if (isOpen) return staying(phaseOf({ phase: { kind: "watched", since: now, watchedMs: 0 }, crash: undefined }));
-  if (hasStumblingPod(record, facts)) return staying(phaseOf(run), true);
+  // An exit is excused only if the Pod then stays ready.
+  if (
+    podsOfSubjects(record, facts)
+      .flat()
+      .some(({ isDown }) => isDown)
+  )
+    return staying(phaseOf(run), true);
   const subjects = record.subjects.filter(({ kind }) => kind === "cron-job");
   return { record: { ...record, phase: { kind: "passed" }, subjects, reboots: undefined }, dueInMs: Infinity };
 }
@@ -118,12 +124,13 @@ function crashesOf(
   return phase.kind === "watched" || (crashes?.lastAt ?? 0) >= since + stableMs ? crashes : undefined;
 }
 
-/** Whether the Pods of all subjects are known. Without the permission to list them, only a commit's success waits. */
-function isSeen({ subjects }: VersionRecord, facts: Facts): boolean {
-  return subjects.filter(isPodSubject).every((subject) => {
+/** Whether the Pods of all subjects are known, and exist. Without the permission to list them, only a commit's success waits. */
+function isSeen(record: VersionRecord, facts: Facts): boolean {
+  return record.subjects.filter(isPodSubject).every((subject) => {
     const { counts, pods, unread, ignoresConfig } = facts.objectOf(subject.key) ?? {};
+    const hasPods = pods !== undefined && !(subject.hasRun && ownPodsOf(subject, record, facts)?.pods.length === 0);
     const isNeedless = counts?.wanted === 0 || (subject.kind === "config" && ignoresConfig === true);
-    return isNeedless || pods !== undefined || (unread?.isForbidden === true && !facts.needsEvidence);
+    return isNeedless || hasPods || (unread?.isForbidden === true && !facts.needsEvidence);
   });
 }
 
@@ -138,10 +145,11 @@ interface OwnPod {
 function podsOfSubjects(record: VersionRecord, facts: Facts): readonly (readonly OwnPod[])[] {
   return record.subjects.filter(isPodSubject).flatMap((subject) => {
     const own = subject.crashedBefore ? undefined : ownPodsOf(subject, record, facts);
+    const mustBeReady = facts.objectOf(subject.key)?.hasReadyWhen !== true;
     const pods = own?.pods.filter(isLiving).map((pod) => {
       const until = pod.exits.length === 0 ? 0 : startEndsAt(pod, own, { ...subject, reboots: record.reboots });
       const stumbles = pod.exits.flatMap(({ finishedAt }) => (finishedAt < until ? finishedAt : []));
-      return { stumbledAt: Math.max(0, ...stumbles), isDown: pod.exits.length > 0 && !pod.isReady };
+      return { stumbledAt: Math.max(0, ...stumbles), isDown: mustBeReady && pod.exits.length > 0 && !pod.isReady };
     });
     return pods?.length ? [pods] : [];
   });
@@ -151,11 +159,6 @@ function podsOfSubjects(record: VersionRecord, facts: Facts): readonly (readonly
 function cleanMsOf(record: VersionRecord, facts: Facts): number {
   const cleanMs = ({ stumbledAt, isDown }: OwnPod): number => (isDown ? 0 : Math.max(0, facts.now - stumbledAt));
   return Math.min(...podsOfSubjects(record, facts).map((pods) => Math.max(...pods.map(cleanMs))));
-}
-
-/** An exit during the start of a node is excused only if the Pod then stays ready. */
-function hasStumblingPod(record: VersionRecord, facts: Facts): boolean {
-  return podsOfSubjects(record, facts).some((pods) => pods.some(({ stumbledAt, isDown }) => stumbledAt > 0 && isDown));
 }
 
 function stepMsOf(watchMs: number): number {

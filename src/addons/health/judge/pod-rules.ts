@@ -55,8 +55,8 @@ export function nodeStartOf(
   reboots: Baseline["reboots"],
 ): number {
   const { createdAt = 0, rebootedAt = 0, upSince = 0 } = nodes.get(pod.node) ?? {};
-  // Without an earlier boot ID, a reboot shows only in that the node has become ready under a Pod that has exited.
-  const wasShutDown = pod.exits.length > 0 && upSince > pod.createdAt;
+  // Without an earlier boot ID, a reboot shows only in that the node of a Pod with an exit has become ready.
+  const wasShutDown = pod.exits.length > 0;
   // A drained node has no Pod that could show its reboot, unless that is a DaemonSet's.
   const wasEmpty = kind !== "DaemonSet" && upSince <= pod.createdAt;
   const noted = reboots !== undefined && Object.hasOwn(reboots, pod.node) ? reboots[pod.node] : undefined;

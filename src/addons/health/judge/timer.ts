@@ -92,7 +92,9 @@ function marksOf(object: ObjectFacts, record: VersionRecord, facts: Facts): read
   // After a scale-down, the counts may never be as high again.
   const available = progress % PER_UPDATED_POD;
   const atThisSize: readonly Mark[] = counts && available > 0 ? [[`${key} of ${counts.wanted}`, available]] : [];
-  return [[key, progress], ...atThisSize];
+  // Neither may they while drains replace Pods that start slowly.
+  const started = pods?.pods.filter((pod) => pod.isReady && pod.exits.length === 0 && isUpdated(pods, pod)) ?? [];
+  return [[key, progress], ...atThisSize, ...started.map(({ uid }): Mark => [uid, 1])];
 }
 
 /** A Pod that counts, and has lost its start to the start of its node, begins again. */
