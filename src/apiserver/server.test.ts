@@ -37,6 +37,24 @@ const MERGE = "application/merge-patch+json";
 
 afterEach(() => server.close());
 
+it("serves a CRD with a bound that no double can hold", async () => {
+  await start();
+  const schema = { type: "object", properties: { size: { type: "integer", maximum: "LARGE" } } };
+  const versions = [{ name: "v1", served: true, storage: true, schema: { openAPIV3Schema: schema } }];
+  const spec = { group: "a.test", scope: "Cluster", names: { kind: "Route", plural: "routes" }, versions };
+  const crd = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", spec };
+  const body = JSON.stringify({ ...crd, metadata: { name: "routes.a.test" } }).replace(
+    '"LARGE"',
+    "9223372036854775000",
+  );
+  const init = { method: "POST", body, headers: { "content-type": "application/json" } };
+
+  expect((await fetch(`${server.url}/apis/apiextensions.k8s.io/v1/customresourcedefinitions`, init)).status).toBe(201);
+
+  const route = { apiVersion: "a.test/v1", kind: "Route", metadata: { name: "r" }, size: 1 };
+  await eventually("it is served", async () => (await call("POST", "/apis/a.test/v1/routes", route)).status === 201);
+});
+
 describe("the server", () => {
   beforeEach(() => start());
 

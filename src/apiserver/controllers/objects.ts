@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../kubernetes/object/index.ts";
+import { type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { metadataOf, metaText } from "../managers/index.ts";
 import {
   type Api,
@@ -41,7 +41,7 @@ export function mergeInto(
   patch: JsonObject,
 ): void {
   const request = { ...requestFor(target.api, target.object, target.manager), subresource: target.subresource ?? "" };
-  patchObject(cluster, request, { contentType: MERGE_PATCH, text: JSON.stringify(patch), force: false });
+  patchObject(cluster, request, { contentType: MERGE_PATCH, text: stringifyJson(patch), force: false });
 }
 
 /** Removes a finalizer. Removing the last finalizer of a terminating object deletes the object. */

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../kubernetes/object/index.ts";
+import { type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { metaText } from "../managers/index.ts";
 import { type ApiRegistry, nowText, type ServedCluster } from "../rest/index.ts";
 import type { BuiltinTypes } from "../schema/index.ts";
@@ -62,5 +62,5 @@ function condition(type: string, reason: string, message: string, lastTransition
 }
 
 function hasSpecChanged(object: JsonObject, previous: JsonObject | undefined): boolean {
-  return JSON.stringify(object.spec) !== JSON.stringify(previous?.spec);
+  return stringifyJson(object.spec) !== stringifyJson(previous?.spec);
 }

@@ -1,4 +1,4 @@
-import { isJsonObject, type JsonObject } from "../../kubernetes/object/index.ts";
+import { isJsonObject, type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { equalValues } from "../merge/index.ts";
 import { type FieldNode, type TypeNode, typeOfKey } from "../schema/index.ts";
 
@@ -125,9 +125,7 @@ function mergeList(original: readonly unknown[], patch: readonly unknown[], stra
     if (!isJsonObject(item)) continue;
     const wanted = item[strategy.key];
     if (wanted === undefined)
-      throw new StrategicPatchError(
-        `map: ${JSON.stringify(item)} does not contain declared merge key: ${strategy.key}`,
-      );
+      throw new StrategicPatchError(`map: ${stringifyJson(item)} does not contain declared merge key: ${strategy.key}`);
     const at = merged.findIndex((other) => isJsonObject(other) && equalValues(other[strategy.key], wanted));
     const present = merged[at];
     if (isJsonObject(present)) merged[at] = mergeMap(present, item, strategy.type?.list?.element);

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../kubernetes/object/index.ts";
+import { type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { FieldManager, metadataOf, metaText, withMetadata } from "../managers/index.ts";
 import { objectKey } from "../storage/index.ts";
 import {
@@ -70,7 +70,7 @@ function wipeSystemFields(object: JsonObject): JsonObject {
 export function dedupeOwners(object: JsonObject): JsonObject {
   const owners = metadataOf(object).ownerReferences;
   if (!Array.isArray(owners) || owners.length < 2) return object;
-  const unique = [...new Map(owners.map((owner) => [JSON.stringify(owner), owner])).values()];
+  const unique = [...new Map(owners.map((owner) => [stringifyJson(owner), owner])).values()];
   return unique.length === owners.length ? object : withMetadata(object, { ownerReferences: unique });
 }
 

@@ -204,7 +204,7 @@ class GoCodec {
     const time = type.go === "time" ? canonicalTime(value) : canonicalMicroTime(value);
     if (time !== undefined) return time;
     const layout = type.go === "time" ? "2006-01-02T15:04:05Z07:00" : "2006-01-02T15:04:05.000000Z07:00";
-    const text = JSON.stringify(value);
+    const text = stringifyJson(value);
     throw new DecodeError(`parsing time ${text} as ${JSON.stringify(layout)}: cannot parse ${text}`);
   }
 

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../kubernetes/object/index.ts";
+import { type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { type Draft, numberAt, objectAt, objectsAt, textAt, textsAt } from "./draft.ts";
 import type { FieldErrors } from "./field-errors.ts";
 
@@ -174,7 +174,7 @@ function syncClusterIps(spec: Draft, before: JsonObject | undefined): void {
  */
 export function dropTypeDependentFields(spec: Draft, before: JsonObject): void {
   const dropUnchanged = (...fields: readonly string[]): void => {
-    for (const field of fields) if (JSON.stringify(spec[field]) === JSON.stringify(before[field])) delete spec[field];
+    for (const field of fields) if (stringifyJson(spec[field]) === stringifyJson(before[field])) delete spec[field];
   };
   if (before.type !== "ExternalName" && spec.type === "ExternalName") {
     dropUnchanged("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy");

@@ -1,4 +1,4 @@
-import type { JsonObject } from "../../kubernetes/object/index.ts";
+import { type JsonObject, stringifyJson } from "../../kubernetes/object/index.ts";
 import { isDraft, numberAt, objectAt, objectsAt, textAt, textsAt } from "./draft.ts";
 import type { FieldErrors } from "./field-errors.ts";
 import { pathSegmentProblem, portNameProblem, subdomainProblem } from "./names.ts";
@@ -81,7 +81,7 @@ function validateSubject(subject: JsonObject, path: string, binding: JsonObject,
 
 /** Rejects a change to a binding's `roleRef`. */
 export function validateBindingUpdate(object: JsonObject, old: JsonObject, errors: FieldErrors): void {
-  if (JSON.stringify(sorted(object.roleRef)) === JSON.stringify(sorted(old.roleRef))) return;
+  if (stringifyJson(sorted(object.roleRef)) === stringifyJson(sorted(old.roleRef))) return;
   // Report `roleRef` with Go field names instead of JSON names, because kube-apiserver's message prints its internal
   // struct.
   const { apiGroup, kind, name } = objectAt(object, "roleRef") ?? {};
@@ -271,7 +271,7 @@ export function validateStorageClassUpdate(object: JsonObject, old: JsonObject, 
 }
 
 function checkForbiddenChange(object: JsonObject, old: JsonObject, field: string, errors: FieldErrors): void {
-  if (JSON.stringify(sorted(object[field] ?? {})) !== JSON.stringify(sorted(old[field] ?? {}))) {
+  if (stringifyJson(sorted(object[field] ?? {})) !== stringifyJson(sorted(old[field] ?? {}))) {
     errors.forbidden(field, `updates to ${field} are forbidden.`);
   }
 }
