@@ -26,7 +26,7 @@ jobs:
       - name: Open the pull requests
         shell: bash
         env:
-          # GitHub starts no checks for a pull request of this token. To get them, use a GitHub App's token here and in checkout.
+          # The checks of a pull request by this token wait for an approval. To avoid that, use a GitHub App's token here and in checkout.
           GH_TOKEN: ${{ github.token }}
           ADDON_PATH: addons
           # Your clusters' version, such as 1.34.
