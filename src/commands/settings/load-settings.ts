@@ -32,7 +32,16 @@ export function loadSettings(source: SettingsSource): Settings {
     throw new KeelsonError("InvalidFlag", "--rollback-after needs revisions to go back to: remove --revisions 0", {
       object: "--rollback-after",
     });
+  requireLeaseOrder(settings);
   return { ...settings, ...git, kubectl: { ...settings.kubectl, ...parseKubectlFlags(source.kubectlFlags ?? []) } };
+}
+
+/** A leader that goes on after its Lease has expired would write beside the next one. */
+function requireLeaseOrder({ leaseDurationMs, renewDeadlineMs, retryPeriodMs }: Settings): void {
+  if (leaseDurationMs > renewDeadlineMs && renewDeadlineMs > retryPeriodMs && retryPeriodMs > 0) return;
+  const message =
+    "--leader-elect-lease-duration must be longer than --leader-elect-renew-deadline, and that longer than --leader-elect-retry-period, which must be above 0: for example 60s, 40s and 5s";
+  throw new KeelsonError("InvalidFlag", message, { object: "--leader-elect-lease-duration" });
 }
 
 /** Moves the login out of a Git address. Beside a password it is the user, as in the addresses of Azure DevOps. */

@@ -32,6 +32,19 @@ import {
 import { EXTRA_PRUNE, LEGACY_PRUNE, PRUNE_ALL_KINDS, PRUNE_LIMIT, PRUNE_LIST } from "./settings-prune.ts";
 import * as values from "./settings-values.ts";
 
+function leaseTime(name: string, time: string, help: string): Setting<number> {
+  const environment = [`KEELSON_LEADER_ELECT_${name.toUpperCase().replace("-", "_")}`];
+  return {
+    flag: `--leader-elect-${name}`,
+    value: "DURATION",
+    environment,
+    commands: ["run"],
+    ...DURATION,
+    default: time,
+    help,
+  };
+}
+
 const CLIENT: readonly SettingsCommand[] = [...CLUSTER, "rbac", "audit", "sriov", "sriov-webhook"];
 const ALL: readonly SettingsCommand[] = [
   ...PASS,
@@ -77,6 +90,21 @@ export class SettingsTable {
     accepts: `${TRUTH}, lease`,
     help: "true: lead on the node whose kube-controller-manager leads; lease: use a separate Lease; false: no election",
   };
+  readonly leaseDurationMs: Setting<number> = leaseTime(
+    "lease-duration",
+    "15s",
+    "how long others wait before they take a Lease of Keelson that is not renewed",
+  );
+  readonly renewDeadlineMs: Setting<number> = leaseTime(
+    "renew-deadline",
+    "10s",
+    "how long the leader goes on without a renewal of that Lease; raise it on a slow control plane",
+  );
+  readonly retryPeriodMs: Setting<number> = leaseTime(
+    "retry-period",
+    "2s",
+    "time between two attempts to renew or acquire it",
+  );
   /** This host's name. Leader election compares it with the Lease's holderIdentity. */
   readonly hostname: Setting<string> = {
     flag: "--hostname",

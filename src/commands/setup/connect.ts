@@ -16,6 +16,7 @@ import {
   kubeLease,
   LEASE_NAMESPACE,
   type LeaderElector,
+  type LeaseElectorOptions,
   LeaseFollower,
   leaseElector,
   obstacleToSoleControlPlane,
@@ -160,6 +161,7 @@ export function buildElector(
         name,
         identity: instance,
         isGone: isInstanceGone,
+        times: leaseTimesOf(settings),
         log,
       });
     }
@@ -188,6 +190,11 @@ export function buildSriovElector(
     keysNamespace,
     identity: instanceName(settings),
     isGone: isInstanceGone,
+    times: leaseTimesOf(settings),
     log,
   });
+}
+
+function leaseTimesOf({ leaseDurationMs, renewDeadlineMs, retryPeriodMs }: Settings): LeaseElectorOptions["times"] {
+  return { durationMs: leaseDurationMs, renewDeadlineMs, retryPeriodMs };
 }

@@ -18,6 +18,8 @@ export interface LeaseElectorOptions {
   readonly dashboard?: string;
   /** The namespace in which that dashboard looks up keys. */
   readonly keysNamespace?: string;
+  /** Default: 15 s, 10 s and 2 s. */
+  readonly times?: LeaseHolderOptions["times"];
   readonly clock?: Clock;
   readonly log?: Logger;
 }
@@ -25,7 +27,7 @@ export interface LeaseElectorOptions {
 /** An elector that leads while it holds Keelson's own Lease. */
 export function leaseElector(options: LeaseElectorOptions): LeaderElector {
   const { client, namespace, name, identity, isGone, clock = systemClock, log = silentLogger } = options;
-  const { dashboard, keysNamespace } = options;
+  const { dashboard, keysNamespace, times } = options;
   const store = kubeLease({ client, clock, name, namespace, dashboard, keysNamespace });
-  return new LeaseHolder({ store, identity, isGone, clock, log, name: `${namespace}/${name}` });
+  return new LeaseHolder({ store, identity, isGone, times, clock, log, name: `${namespace}/${name}` });
 }

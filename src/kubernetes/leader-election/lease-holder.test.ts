@@ -46,6 +46,19 @@ describe("LeaseHolder", () => {
     expect(lease.stored).toMatchObject({ holderIdentity: "a", leaseDurationSeconds: 15, leaseTransitions: 0 });
   });
 
+  it("leads through a longer outage with longer times, and tells the others its duration", async () => {
+    const times = { durationMs: 60_000, renewDeadlineMs: 40_000, retryPeriodMs: 5_000 };
+    const elector = new LeaseHolder({ store: lease, identity: "a", clock, log: silentLogger, name: "l", times });
+    void elector.run(new AbortController().signal);
+    await clock.advance(0);
+    lease.update = () => Promise.reject(unreachable);
+
+    await clock.advance(39_000);
+    expect([elector.state.kind, lease.stored?.leaseDurationSeconds]).toEqual(["leading", 60]);
+    await clock.advance(1_000);
+    expect(elector.state.kind).toBe("unknown");
+  });
+
   it("takes the Lease of a holder that is known to have ended at once, and of no other", async () => {
     await start("a");
 

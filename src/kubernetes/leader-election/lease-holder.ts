@@ -19,17 +19,21 @@ export interface LeaseHolderOptions {
   readonly log: Logger;
   /** The Lease's name in messages: `kube-system/keelson-addon`. */
   readonly name: string;
+  readonly times?: LeaseTimes | undefined;
 }
 
-/**
- * client-go's defaults: the Lease expires after 15 s. Its holder gives up leadership after 10 s without a renewal. Attempts
- * to acquire or renew the Lease are 2 s apart.
- */
-export const LEASE_DURATION_MS = 15_000;
-export const RENEW_DEADLINE_MS = 10_000;
-export const RETRY_PERIOD_MS = 2000;
-/** The timeout of one request. It is shorter than the renew deadline, so that a hanging request leaves time for a retry. */
-const REQUEST_TIMEOUT_MS = 4000;
+/** The Lease expires after `durationMs`, and its holder stops leading after `renewDeadlineMs` without a renewal. */
+export interface LeaseTimes {
+  readonly durationMs: number;
+  readonly renewDeadlineMs: number;
+  /** The time between two attempts to acquire or renew the Lease. */
+  readonly retryPeriodMs: number;
+}
+
+/** client-go's defaults. */
+const DEFAULT_TIMES: LeaseTimes = { durationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000 };
+/** One request gets this share of the renew deadline, so that a hanging request leaves time for a retry. */
+const REQUEST_SHARE = 0.4;
 /**
  * The timeout for releasing the Lease. It is short, because the release is the last step of a shutdown that must finish
  * within five seconds.
@@ -52,6 +56,7 @@ interface Observation {
  */
 export class LeaseHolder implements LeaderElector {
   readonly #options: LeaseHolderOptions;
+  readonly #times: LeaseTimes;
   readonly #changeLog: ChangeLog;
   readonly #cell: StateCell = new StateCell({ kind: "unknown", reason: "the Lease has not been read yet" });
   #observed: Observation | undefined;
@@ -61,6 +66,7 @@ export class LeaseHolder implements LeaderElector {
 
   constructor(options: LeaseHolderOptions) {
     this.#options = options;
+    this.#times = options.times ?? DEFAULT_TIMES;
     this.#changeLog = new ChangeLog(options.log);
   }
 
@@ -77,11 +83,12 @@ export class LeaseHolder implements LeaderElector {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
+    const { retryPeriodMs } = this.#times;
     // Add jitter, so that the candidates do not all try to acquire the Lease at the moment it expires.
-    const retry = new Backoff({ baseMs: RETRY_PERIOD_MS * 2, maxMs: RETRY_PERIOD_MS * 2, jitter: 0.5 }, clock);
+    const retry = new Backoff({ baseMs: retryPeriodMs * 2, maxMs: retryPeriodMs * 2, jitter: 0.5 }, clock);
     while (!signal.aborted) {
       await this.#tryOnce(signal);
-      const wait = this.state.kind === "leading" ? RETRY_PERIOD_MS : retry.next();
+      const wait = this.state.kind === "leading" ? retryPeriodMs : retry.next();
       await clock.sleep(wait, signal).catch(() => {});
     }
     await this.#release();
@@ -91,7 +98,7 @@ export class LeaseHolder implements LeaderElector {
     const { clock } = this.#options;
     const sentAt = clock.monotonic();
     try {
-      const timing = { signal, ms: REQUEST_TIMEOUT_MS };
+      const timing = { signal, ms: REQUEST_SHARE * this.#times.renewDeadlineMs };
       const lease = await this.#withTimeout(timing, (limit) => this.#acquireOrRenew(limit));
       if (lease.holderIdentity === this.#options.identity) this.#lead(lease, sentAt);
       else this.#follow(lease);
@@ -127,7 +134,7 @@ export class LeaseHolder implements LeaderElector {
   #isFree(lease: StoredLease): boolean {
     if (lease.holderIdentity === "" || this.#options.isGone?.(lease.holderIdentity) === true) return true;
     const since = this.#observed?.since ?? this.#options.clock.monotonic();
-    const durationMs = lease.leaseDurationSeconds > 0 ? lease.leaseDurationSeconds * 1000 : LEASE_DURATION_MS;
+    const durationMs = lease.leaseDurationSeconds > 0 ? lease.leaseDurationSeconds * 1000 : this.#times.durationMs;
     return this.#options.clock.monotonic() - since >= durationMs;
   }
 
@@ -136,7 +143,7 @@ export class LeaseHolder implements LeaderElector {
     const ours = current?.holderIdentity === this.#options.identity;
     return {
       holderIdentity: this.#options.identity,
-      leaseDurationSeconds: LEASE_DURATION_MS / 1000,
+      leaseDurationSeconds: Math.ceil(this.#times.durationMs / 1000),
       acquireTime: ours ? current.acquireTime : now,
       renewTime: now,
       leaseTransitions: current === undefined ? 0 : current.leaseTransitions + (ours ? 0 : 1),
@@ -153,8 +160,8 @@ export class LeaseHolder implements LeaderElector {
 
   #lead(lease: StoredLease, sentAt: number): void {
     const { clock, identity, name } = this.#options;
-    if (clock.monotonic() - sentAt >= RENEW_DEADLINE_MS) return;
-    this.#leadUntil = sentAt + RENEW_DEADLINE_MS;
+    if (clock.monotonic() - sentAt >= this.#times.renewDeadlineMs) return;
+    this.#leadUntil = sentAt + this.#times.renewDeadlineMs;
     this.#cancelDeadline();
     this.#cancelDeadline = clock.after(this.#leadUntil - clock.monotonic(), () => this.#stepDownIfExpired());
     const term = `${lease.uid}/${lease.leaseTransitions}`;
@@ -187,7 +194,7 @@ export class LeaseHolder implements LeaderElector {
 
   #stepDownIfExpired(): void {
     if (this.#leadUntil === 0 || this.#options.clock.monotonic() < this.#leadUntil) return;
-    const reason = `the Lease ${this.#options.name} was not renewed within ${RENEW_DEADLINE_MS / 1000} s`;
+    const reason = `the Lease ${this.#options.name} was not renewed within ${this.#times.renewDeadlineMs / 1000} s`;
     this.#stepDown({ kind: "unknown", reason });
     this.#changeLog.report({
       key: "lead",
