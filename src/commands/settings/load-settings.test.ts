@@ -63,6 +63,13 @@ describe("loadSettings", () => {
     expect(load({ ADDON_PATH: "/env" }, { "--addon-path": "/flag" }).addonPath).toBe("/flag");
   });
 
+  it("rejects a renew deadline that outlasts the Lease", () => {
+    const deadline = { "--leader-elect-renew-deadline": "40s" };
+
+    expect(refusal({}, deadline).message).toContain("--leader-elect-lease-duration must be longer");
+    expect(load({ KEELSON_LEADER_ELECT_LEASE_DURATION: "1m" }, deadline).renewDeadlineMs).toBe(40_000);
+  });
+
   it("treats an empty variable as unset", () => {
     expect(load({ ADDON_PATH: "", ADDON_MANAGER_LEADER_ELECTION: "", KUBECTL_OPTS: "" })).toEqual(load({}));
   });
