@@ -105,8 +105,8 @@ export class ManyNodes {
       if (type === "ADDED") this.#patch(path, { podIP: "10.0.0.1" }).catch(() => undefined);
     });
     const leaving = `/api/v1/namespaces/${NAMESPACE}/pods?watch=1&labelSelector=app`;
-    await this.#client.watch(leaving, ({ object: { metadata } }) => {
-      if ("deletionTimestamp" in metadata) this.#deleted.add(metadata.uid);
+    await this.#client.watch(leaving, ({ type, object: { metadata } }) => {
+      if (type === "DELETED" || "deletionTimestamp" in metadata) this.#deleted.add(metadata.uid);
     });
   }
 
