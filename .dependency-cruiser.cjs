@@ -53,7 +53,7 @@ const LAYERS = {
   "engine/journal": api,
 
   "addons/source": [...objects, "kubernetes/manifest", "kubernetes/secrets"],
-  "addons/render": [...objects, "kubernetes/client", "kubernetes/manifest", "addons/source"],
+  "addons/render": [...objects, ...inside("kubernetes", "client", "manifest", "secrets"), "addons/source"],
   "addons/state/secret-storage": [...api, "engine/journal", "addons/source", "addons/render"],
   addons: [...engine, ...addonInputs],
 

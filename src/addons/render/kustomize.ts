@@ -1,6 +1,7 @@
 import { posix } from "node:path";
 import { isKeelsonError, KeelsonError } from "../../base/errors/index.ts";
 import { documentsOf } from "../../kubernetes/manifest/index.ts";
+import type { SecretValues } from "../../kubernetes/secrets/index.ts";
 import {
   chartVersionOf,
   isSharedPath,
@@ -17,7 +18,6 @@ import { withoutKsops } from "./ksops.ts";
 import { capabilitiesOf, placeCharts, type StoredChart, storedCharts, withoutHelmCommand } from "./kustomize-charts.ts";
 import { rejectMergeConflict } from "./leftovers.ts";
 import { parseOutput } from "./output.ts";
-import type { SecretValues } from "./secret-values.ts";
 import { commandOf, type Workspace } from "./workspace.ts";
 
 /** A package whose source is a kustomization. */

@@ -4,11 +4,11 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { KeelsonError, messageOf } from "../../base/errors/index.ts";
 import type { Environment } from "../../kubernetes/client/index.ts";
+import { SecretValues } from "../../kubernetes/secrets/index.ts";
 import type { PackageFiles } from "../source/index.ts";
 import { LIMITS, type Limits, type ProgramName, runProgram } from "./child-process.ts";
 import type { ChildSlots } from "./child-slots.ts";
 import type { RenderMemory } from "./render-memory.ts";
-import { SecretValues } from "./secret-values.ts";
 
 /** How Helm and kustomize are run. */
 export interface RenderSettings {

@@ -113,6 +113,7 @@ export type { Leaf } from "./masked-fields.ts";
 export {
   differsOnlyInMasks,
   isMaskAnnotation,
+  keyLeaf,
   leavesOf,
   MASKED_ANNOTATION,
   maskedLeaves,
@@ -121,6 +122,7 @@ export {
   withMaskedLeaves,
   withoutMasks,
 } from "./masked-fields.ts";
+export { maskKeys } from "./masked-keys.ts";
 export { haveSameItems, memoizeByText } from "./memoize.ts";
 export { parseObjectHead } from "./object-head.ts";
 export { ParentRepair } from "./parent-repair.ts";

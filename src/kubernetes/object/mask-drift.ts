@@ -2,6 +2,7 @@ import { isSecret } from "./mask-secret.ts";
 import { maskedValuesOf } from "./mask-text.ts";
 import type { SecretMask } from "./mask-values.ts";
 import { leavesOf, maskedPaths, overlapsMasked } from "./masked-fields.ts";
+import { keyMasksOf, maskKeysInPath, withMaskedKeys } from "./masked-keys.ts";
 import type { KubeObject } from "./types.ts";
 import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
 
@@ -27,10 +28,12 @@ export function maskDrift<T extends Drift>(
     overlapsMasked(path, paths) ||
     leavesOf(live).some(({ value }) => typeof value === "string" && values.some((each) => value.includes(each)));
   const hidden = (value: unknown): unknown => (value === undefined ? undefined : "***");
+  const keys = keyMasksOf(versions);
   return fields.map((field) => {
-    const { path, desired, live } = field;
-    if (isMasked(field)) return { ...field, desired: hidden(desired), live: hidden(live) };
-    const [change] = mask?.changes([{ path, before: desired, after: live }]) ?? [];
-    return change === undefined ? field : { ...field, desired: change.before, live: change.after };
+    const path = maskKeysInPath(field.path, keys);
+    if (isMasked(field)) return { ...field, path, desired: hidden(field.desired), live: hidden(field.live) };
+    const found = { path, before: withMaskedKeys(field.desired, keys), after: withMaskedKeys(field.live, keys) };
+    const [change = found] = mask?.changes([found]) ?? [];
+    return { ...field, path: change.path, desired: change.before, live: change.after };
   });
 }

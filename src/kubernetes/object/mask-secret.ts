@@ -1,6 +1,7 @@
 import { isJsonObject } from "./json.ts";
 import { equalJson, fieldOf } from "./json-value.ts";
 import { maskFields } from "./masked-fields.ts";
+import { keyMasksOf, maskKeys } from "./masked-keys.ts";
 import type { JsonObject, KubeObject } from "./types.ts";
 import { LAST_APPLIED_ANNOTATION } from "./well-known.ts";
 
@@ -29,7 +30,7 @@ export function maskSecret(object: KubeObject): KubeObject {
 /**
  * Masks the Secret values on both sides of a comparison. A value becomes `***`, or `*** (changed)` in `after` if the sides
  * differ. kubectl's last-applied annotation is masked too, because it repeats the values. For objects of any kind, also
- * masks the fields that the `keelson.dev/masked` annotation lists on either side.
+ * masks the fields and keys that the `keelson.dev/masked` annotation lists on either side.
  */
 export function maskSecretPair(
   before: KubeObject | undefined,
@@ -37,14 +38,11 @@ export function maskSecretPair(
 ): { readonly before: KubeObject | undefined; readonly after: KubeObject | undefined } {
   const was = before && maskFields(before, after);
   const is = after && maskFields(after, before, true);
-  return {
-    before:
-      before !== undefined && isSecret(before)
-        ? maskAll({ ...before, metadata: (was ?? before).metadata }, undefined)
-        : was,
-    after:
-      after !== undefined && isSecret(after) ? maskAll({ ...after, metadata: (is ?? after).metadata }, before) : is,
-  };
+  const earlier =
+    before && isSecret(before) ? maskAll({ ...before, metadata: (was ?? before).metadata }, undefined) : was;
+  const later = after && isSecret(after) ? maskAll({ ...after, metadata: (is ?? after).metadata }, before) : is;
+  const keys = keyMasksOf([before, after]);
+  return { before: earlier && maskKeys(earlier, keys), after: later && maskKeys(later, keys) };
 }
 
 function maskAll(object: KubeObject, earlier: KubeObject | undefined): KubeObject {

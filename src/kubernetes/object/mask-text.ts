@@ -2,7 +2,7 @@
 // Keelson logs, reports or stores it.
 
 import { isSecret } from "./mask-secret.ts";
-import { maskedLeaves } from "./masked-fields.ts";
+import { maskedKeysOf, maskedLeaves } from "./masked-fields.ts";
 import type { KubeObject } from "./types.ts";
 
 /** The minimum length of a value to mask. Masking shorter values would garble every message. */
@@ -28,13 +28,14 @@ export function formsOf(value: string): readonly string[] {
   ].filter(({ length }) => length >= MIN_VALUE);
 }
 
-/** The values of an object's masked fields. For a Secret, also their base64-decoded form. */
+/** An object's masked keys, and the values of its masked fields. For a Secret, also their base64-decoded form. */
 export function maskedValuesOf(object: KubeObject): readonly string[] {
-  return maskedLeaves(object).flatMap(({ keys, value }) => {
+  const values = maskedLeaves(object).flatMap(({ keys, value }) => {
     if (typeof value === "boolean") return [];
     const text = String(value);
     return keys[0] === "data" && isSecret(object) ? [text, Buffer.from(text, "base64").toString()] : [text];
   });
+  return [...maskedKeysOf(object), ...values];
 }
 
 /** Replaces these values in a message with `***`. Also masks their encoded forms ({@link formsOf}) and partial matches. */

@@ -111,9 +111,13 @@ export class SecretMask {
   /** Masks an object. Its name and namespace stay visible. */
   object(object: KubeObject): KubeObject {
     const { apiVersion, kind, metadata } = object;
-    const masked = this.#masked(maskSecret(object), "texts", { keys: [] }) as KubeObject;
+    const listed = maskSecret(object);
+    const masked = this.#masked(listed, "texts", { keys: [] }) as KubeObject;
     const identity = { name: metadata.name, ...(metadata.namespace && { namespace: metadata.namespace }) };
-    return { ...masked, apiVersion, kind, metadata: { ...masked.metadata, ...identity } } as KubeObject;
+    // Readers only parse managedFields, and a masked key would make them invalid.
+    const { managedFields } = listed.metadata;
+    const kept = { ...identity, ...(managedFields && { managedFields }) };
+    return { ...masked, apiVersion, kind, metadata: { ...masked.metadata, ...kept } } as KubeObject;
   }
 
   /** Masks a diff in which the fields that annotations list are already masked. */
@@ -127,6 +131,7 @@ export class SecretMask {
       const looksEqual = typeof is === "string" && is === was && before !== after;
       return {
         ...change,
+        path: withoutSpans(change.path, this.#wordsIn(change.path)),
         ...(before !== undefined && { before: was }),
         ...(after !== undefined && { after: looksEqual ? `${is} (changed)` : is }),
       };
@@ -168,8 +173,8 @@ export class SecretMask {
     if (isJsonObject(value)) {
       const isCredential = typeof value.name === "string" && isCredentialName(value.name);
       return Object.fromEntries(
-        Object.entries(value).map(([key, part]) => [
-          key,
+        Object.entries(value).map(([key, part], at) => [
+          this.reveals(key) ? `${MASK} (${at + 1})` : key,
           this.#masked(part, isCredential && key === "value" ? "all" : extent, { keys: [...keys.slice(-1), key] }),
         ]),
       );

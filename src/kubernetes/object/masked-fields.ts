@@ -19,6 +19,8 @@ export interface Leaf {
   readonly value: unknown;
 }
 
+/** Ends a listed path whose last key is confidential itself. */
+const KEY_MARK = "@key";
 const MAX_ANNOTATION = 2_000;
 /** Matches the paths that are never masked, because they identify the object. */
 const IDENTITY = /^(?:apiVersion|kind|metadata(?:\.name|\.namespace|\.annotations|\.labels)?)$/;
@@ -77,7 +79,9 @@ export function withMaskedLeaves(
   const annotations = fieldOf(metadata, "annotations") ?? {};
   if (!isJsonObject(metadata) || !isJsonObject(annotations)) return object;
   const listed = (depth: number): string => {
-    const paths = leaves.map(({ keys }) => pathOf(keys[0] === "metadata" ? keys : keys.slice(0, depth)));
+    const paths = leaves.map(({ keys }) =>
+      pathOfKeys(keys[0] === "metadata" || keys.at(-1) === KEY_MARK ? keys : keys.slice(0, depth)),
+    );
     // Also list each `stringData` path under `data`, because the API server moves a Secret's values there.
     const stored = paths.map((path) => path.replace(/^stringData\b/, "data"));
     const all = [...paths, ...stored, ...maskedPaths({ [key]: annotations[key] ?? "" })];
@@ -91,7 +95,29 @@ export function withMaskedLeaves(
 export function maskedLeaves(object: unknown): readonly Leaf[] {
   const paths = maskedPaths(fieldOf(fieldOf(object, "metadata"), "annotations"));
   if (paths.length === 0) return [];
-  return leavesOf(object).filter(({ keys }) => paths.some((path) => `${pathOf(keys)}.`.startsWith(`${path}.`)));
+  return leavesOf(object).filter(({ keys }) => paths.some((path) => `${pathOfKeys(keys)}.`.startsWith(`${path}.`)));
+}
+
+/** The entry for {@link withMaskedLeaves} that marks the last key of this path as confidential. */
+export function keyLeaf(keys: readonly string[]): Leaf {
+  return { keys: [...keys, KEY_MARK], value: keys.at(-1) };
+}
+
+/** The keys in an object that the annotations of any of these versions mark as confidential. */
+export function maskedKeysOf(
+  object: KubeObject | undefined,
+  versions: readonly (KubeObject | undefined)[] = [object],
+): readonly string[] {
+  const paths = versions.flatMap((each) => maskedPaths(each?.metadata?.annotations));
+  const marked = new Set(paths.filter((path) => path.endsWith(`.${KEY_MARK}`)));
+  const visit = (value: unknown, above: readonly string[]): readonly string[] => {
+    if (Array.isArray(value)) return value.flatMap((item) => visit(item, above));
+    return Object.entries(isJsonObject(value) ? value : {}).flatMap(([key, part]) => [
+      ...(marked.has(pathOfKeys([...above, key, KEY_MARK])) ? [key] : []),
+      ...visit(part, [...above, key]),
+    ]);
+  };
+  return marked.size === 0 ? [] : visit(object, []);
 }
 
 /**
@@ -105,7 +131,7 @@ export function maskFields(object: KubeObject, other?: KubeObject, isLater = fal
   if (paths.length === 0) return object;
   paths.push(`metadata.annotations.${LAST_APPLIED_ANNOTATION}`);
   const visit = (value: unknown, earlier: unknown, keys: readonly string[]): unknown => {
-    const path = keys.length === 0 ? "" : `${pathOf(keys)}.`;
+    const path = keys.length === 0 ? "" : `${pathOfKeys(keys)}.`;
     const isMasked = paths.some((each) => path.startsWith(`${each}.`));
     if (value === undefined || !(isMasked || paths.some((each) => each.startsWith(path)))) return value;
     if (Array.isArray(value)) return value.map((item, at) => visit(item, counterpart(item, at, earlier), keys));
@@ -125,7 +151,7 @@ export function overlapsMasked(formatted: string, paths: readonly string[]): boo
     name ? `.${JSON.parse(name)}` : "",
   );
   // The key of a list item can contain a bracket. The rest of the path is then unknown, so judge by its start.
-  const path = `${pathOf([names.includes("]") ? formatted.replace(/\[.*/s, "") : names])}.`;
+  const path = `${pathOfKeys([names.includes("]") ? formatted.replace(/\[.*/s, "") : names])}.`;
   return paths.some((each) => path.startsWith(`${each}.`) || `${each}.`.startsWith(path));
 }
 
@@ -135,6 +161,7 @@ function counterpart(item: unknown, at: number, list: unknown): unknown {
   return (name === undefined ? undefined : list.find((each) => fieldOf(each, "name") === name)) ?? list[at];
 }
 
-function pathOf(keys: readonly string[]): string {
+/** A path as the annotation lists it. */
+export function pathOfKeys(keys: readonly string[]): string {
   return keys.join(".").replace(/[,\s]/g, "_");
 }

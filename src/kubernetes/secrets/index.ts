@@ -1,8 +1,9 @@
 /**
  * # secrets: which texts may be shown
  *
- * The one set of tests for values that come without a list of masked fields: a chart's values, imported files and the names
- * of objects. `secret-texts.ts` knows what Secrets contain, `derived-text.ts` what was made from a secret, and `random-text.ts`
+ * The one set of tests for values that come without a list of masked fields: a chart's values, imported files, keys, the names
+ * of objects, and the fields that others write into a live object.
+ * `secret-texts.ts` knows what Secrets contain, `derived-text.ts` what was made from a secret, and `random-text.ts`
  * what is no name. `credentials.ts` combines them. `public-text.ts` has the opposite test, for what is known to be public.
  *
  * Invariant: a search for secrets is never complete, so a reader without access to the files gets only what is known to be
@@ -13,6 +14,9 @@
 export { type Evidence, type SecretTest, secretTest } from "./credentials.ts";
 export { derivedTest, keysIn } from "./derived-text.ts";
 export { type SecretName, withoutNames } from "./hidden-names.ts";
+export { maskLive } from "./live-copies.ts";
 export { type Published, publicTest, squeezed, standsIn } from "./public-text.ts";
 export { randomPartsOf, tokensIn } from "./random-text.ts";
+export { secretKeys } from "./secret-keys.ts";
 export { contains, hasCredentialText, SecretTexts } from "./secret-texts.ts";
+export { SecretValues } from "./secret-values.ts";

@@ -146,9 +146,10 @@ async function printPackage(
     );
   const { formatYaml } = await import("../print/report.ts");
   const { treeOf } = await import("../../../kubernetes/manifest/index.ts");
-  const { maskFields } = await import("../../../kubernetes/object/index.ts");
+  const { maskFields, maskKeys } = await import("../../../kubernetes/object/index.ts");
   const { objects, hooks, problems, chart, unresolved } = rendered;
-  host.stdout.write([...objects, ...hooks].map((object) => formatYaml(maskFields(treeOf(object)))).join("---\n"));
+  const masked = [...objects, ...hooks].map((object) => maskKeys(maskFields(treeOf(object))));
+  host.stdout.write(masked.map((object) => formatYaml(object)).join("---\n"));
   if (chart !== undefined) host.stderr.write(`keelson: rendered without a cluster: ${describeOffline(kubeVersion)}\n`);
   if (unresolved !== undefined) host.stderr.write(`keelson: ${unresolved}\n`);
   for (const problem of problems) host.stderr.write(problemLine(problem));

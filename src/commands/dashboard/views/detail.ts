@@ -11,6 +11,7 @@ import {
   parseRefKey,
   type SecretMask,
 } from "../../../kubernetes/object/index.ts";
+import { maskLive } from "../../../kubernetes/secrets/index.ts";
 import type { PauseView } from "../api/control-types.ts";
 import type { FieldView, ManifestView, ObjectDetail, ObjectRowView, TimelineEntry } from "../api/object-types.ts";
 import { shortText, valueText } from "./texts.ts";
@@ -36,7 +37,8 @@ export async function readDetail(
   const { row, desired, timeline, pause, mask } = known;
   const live = await readLive(known, from.client, from.signal);
   const object = live.kind === "present" ? live.object : undefined;
-  const { fields, more } = object === undefined ? { fields: [], more: 0 } : fieldOwners(mask.object(object));
+  const masked = object && maskLive(object, desired && treeOf(desired.manifest), mask.of(row.addon));
+  const { fields, more } = masked === undefined ? { fields: [], more: 0 } : fieldOwners(masked);
   const { uid, creationTimestamp } = object?.metadata ?? {};
   const apiVersion = object?.apiVersion ?? desired?.apiVersion;
   const overridden =

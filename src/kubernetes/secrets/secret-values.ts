@@ -1,4 +1,4 @@
-import { fieldOf } from "../../kubernetes/object/index.ts";
+import { fieldOf, formsOf } from "../object/index.ts";
 
 const SENSITIVE_KEY = /pass|secret|token|key|credential|auth|cert/i;
 /**
@@ -25,11 +25,10 @@ export class SecretValues {
     const text = String(value);
     const minimum = isSensitive ? MIN_SENSITIVE : MIN_OTHER;
     if (text.length < minimum) return;
-    // Also mask the value's base64 and JSON forms. Mask its first seven characters too, because the errors of Go's YAML
-    // parser quote a long value as its first seven characters followed by "...".
-    const forms = [Buffer.from(text).toString("base64"), JSON.stringify(text).slice(1, -1), `${text.slice(0, 7)}...`];
-    for (const form of [...forms, ...text.split("\n").map((line) => line.trim())])
-      if (form.length >= minimum) this.#texts.add(form);
+    // Mask its first seven characters too, because the errors of Go's YAML parser
+    // quote a long value as its first seven characters followed by "...".
+    const forms = [...formsOf(text), Buffer.from(text).toString("base64"), text.trim(), `${text.slice(0, 7)}...`];
+    for (const form of forms) if (form.length >= minimum) this.#texts.add(form);
   }
 
   /** Adds the data of a Secret or of a list of Secrets. Ignores any other object. */
