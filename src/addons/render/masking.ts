@@ -6,6 +6,7 @@ import {
   isMaskAnnotation,
   isSecret,
   type KubeObject,
+  keyLeaf,
   type Leaf,
   leavesOf,
   maskedPaths,
@@ -13,6 +14,7 @@ import {
   stringifyJson,
   withMaskedLeaves,
 } from "../../kubernetes/object/index.ts";
+import { secretKeys } from "../../kubernetes/secrets/index.ts";
 
 /** The data that is used to find a render's secret fields. */
 export interface MaskingEvidence {
@@ -50,6 +52,7 @@ export function withMaskedFields(
     const found = [
       ...leavesOf(object).filter(({ value }) => typeof value !== "boolean" && reveals(String(value))),
       ...(twins === undefined || isFromCrds(manifest) ? [] : differingLeaves(object, twin, renamed)),
+      ...(twins === undefined || isFromCrds(manifest) ? [] : secretKeys(object, twin, reveals).map(keyLeaf)),
     ].filter(({ keys }) => isListed(keys));
     return withMasks(manifest, found);
   });
