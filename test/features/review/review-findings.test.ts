@@ -107,7 +107,30 @@ it.each([
     .run("--fields");
 
   expect(ran.code).toBe(code);
-  if (code === 3) expect(ran.out).not.toContain(line.split(" ")[1]);
+  expect(ran.out).not.toContain(line.split(" ")[1]);
+});
+
+it("shows no new text of an add-on that loses a ciphertext, and all new text of another", async () => {
+  const settings = (name: string, data: object): string => plain({ kind: "ConfigMap", metadata: { name }, data });
+  const request = new PullRequest({
+    "a/s.yaml": secret(ENC, "age1a"),
+    "a/c.yaml": settings("a", {}),
+    "b/c.yaml": settings("b", {}),
+  }).edit({
+    "a/s.yaml": undefined,
+    "a/c.yaml": settings("a", { relay: "canary one", "canary-two": "" }) + settings("canary-three", {}),
+    "b/c.yaml": settings("b", { relay: "visible" }),
+  });
+
+  const { code, out } = await request.run("-o", "markdown");
+  const { changes } = await request.json();
+  const invalid = await request.edit({ "a/d.yaml": settings("canary four", {}) }).run();
+
+  expect(out + JSON.stringify(changes) + invalid.out).not.toContain("canary");
+  expect([code, out]).toEqual([1, expect.stringContaining("visible")]);
+  expect(changes[0]?.steps).toContainEqual(expect.objectContaining({ action: "apply", addon: "a/", diff: [] }));
+  expect(changes[0]?.notCompared).toMatchObject([{ addon: "a/", cause: "encrypted" }]);
+  expect(invalid).toMatchObject({ code: 3, out: expect.stringContaining("a/d.yaml") });
 });
 
 it("fails for a decrypted Secret with another name and folder, but not for a neighbour of a changed one", async () => {

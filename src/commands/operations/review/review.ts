@@ -31,6 +31,7 @@ import { type PassOptions, passOptions } from "../apply/open-loop.ts";
 import { Comparisons } from "./compare.ts";
 import { Descriptions } from "./descriptions.ts";
 import { decryptedFiles } from "./encrypted.ts";
+import { filesWithLoss, withoutNewText } from "./lost-ciphertexts.ts";
 import { outcomeOfAddon } from "./one-addon.ts";
 import { NO_CHANGE, type Outcome } from "./outcome.ts";
 import { withRememberedReads } from "./quick-client.ts";
@@ -109,6 +110,7 @@ export async function review(
     const decrypted = base === undefined ? [] : decryptedFiles(base, head);
     const { outcomes, kubeVersion, rendered } = await compareAll(cases, {
       decrypted,
+      lossy: base === undefined ? [] : filesWithLoss(base, head),
       settings,
       io,
       nothing: withoutFiles(head).files,
@@ -220,11 +222,14 @@ async function compareAll(
     io,
     nothing,
     decrypted,
+    lossy,
   }: {
     readonly settings: Settings;
     readonly io: OperationIo;
     readonly nothing: ManifestSnapshot;
     readonly decrypted: Outcome["problems"];
+    /** The files that have lost a ciphertext. */
+    readonly lossy: readonly string[];
   },
 ): Promise<{ readonly outcomes: readonly Outcome[] } & Pick<ReviewReport, "kubeVersion" | "rendered">> {
   const { kubeVersion: version, kubectl } = settings;
@@ -258,11 +263,13 @@ async function compareAll(
     );
     const message = "the environment was removed, so a cluster that uses it applies no further change";
     const removed: Outcome = { ...NO_CHANGE, notCompared: [{ cause: "environment", message }] };
+    const compared = async (sides: Sides): Promise<Outcome> =>
+      withoutNewText(await comparisons.compare(sides), sides, lossy);
     // Any other message about a decrypted file could quote its values.
     const outcomes =
       decrypted.length > 0
         ? cases.map(() => ({ ...NO_CHANGE, problems: decrypted }))
-        : await Promise.all(cases.map(({ sides }) => (sides ? comparisons.compare(sides) : removed)));
+        : await Promise.all(cases.map(({ sides }) => (sides ? compared(sides) : removed)));
     return { outcomes: descriptions.restored(outcomes), kubeVersion, rendered: [...renders.charts].sort() };
   } finally {
     controller.abort();
