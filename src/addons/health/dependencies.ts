@@ -102,7 +102,8 @@ export class Dependencies {
       const unready =
         error === undefined ? after.map(unreadyAddon).find(Boolean) : { reason: error, isTemporary: false };
       const why = unready ?? (isChanging(view.situation) ? UNSETTLED : undefined);
-      return why === undefined ? [] : { ...waiter, why };
+      const awaited = after.filter((name) => error === undefined && unreadyAddon(name) !== undefined);
+      return why === undefined ? [] : { ...waiter, ...(awaited.length > 0 && { after: awaited }), why };
     });
     const before = this.reports;
     this.#setWaits(waits);
