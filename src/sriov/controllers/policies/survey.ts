@@ -59,7 +59,7 @@ export async function surveyPolicies(
   ]);
   if (config === undefined) {
     const object = `SriovOperatorConfig ${namespace}/${CONFIG_NAME}`;
-    const message = `${object} does not exist: pass the operator's namespace with -n or NAMESPACE`;
+    const message = `${object} does not exist: create it, or pass the operator's namespace with -n or NAMESPACE`;
     throw new KeelsonError("NotFound", message, { object, disposition: "user" });
   }
   const [nodes, states, policies, pools] = await Promise.all([NODES, NODE_STATES, POLICIES, POOLS].map(list));
