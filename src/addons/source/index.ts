@@ -98,7 +98,7 @@ export {
 } from "./packages/named-paths.ts";
 export { ownReleaseName, type ReleaseRef, releaseOf } from "./packages/release.ts";
 export { filesOfChart } from "./packages/shared-chart.ts";
-export { type ShownValue, shownValues } from "./packages/shown-values.ts";
+export { type ReadValues, readValues, type ShownValue, shownValues } from "./packages/shown-values.ts";
 export { fileOfTemplate } from "./packages/subchart-paths.ts";
 export { describeUnreadManifest } from "./packages/unread-manifests.ts";
 export { describeValueSources, sourcedValues, valueLeaves } from "./packages/value-sources.ts";

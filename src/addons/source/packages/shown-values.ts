@@ -17,7 +17,7 @@ import {
 } from "../../../kubernetes/secrets/index.ts";
 import { confidentialValues } from "../sops/confidential-values.ts";
 import type { ValidPackage } from "./find-packages.ts";
-import { sourcedValues } from "./value-sources.ts";
+import { type SourcedValue, sourcedValues } from "./value-sources.ts";
 
 /** One chart value for display, masked if it is sensitive. */
 export interface ShownValue {
@@ -42,6 +42,17 @@ interface Reader {
   readonly publicIn?: readonly ManifestObject[];
 }
 
+/** A chart's values, unmasked. Unlike a package, they stay readable after its files have changed. */
+export interface ReadValues {
+  readonly sourced: readonly SourcedValue[];
+  readonly confidential: readonly string[];
+}
+
+/** @throws KeelsonError if a values file cannot be read */
+export function readValues(found: ValidPackage): ReadValues {
+  return { sourced: sourcedValues(found), confidential: confidentialValues(found) };
+}
+
 /**
  * A chart's values for display. A value is masked if it was encrypted, came from a Secret, appears in a rendered Secret,
  * contains the data of one, or looks like a credential.
@@ -50,11 +61,11 @@ interface Reader {
  *   end up in a Secret
  */
 export function shownValues(
-  found: ValidPackage,
+  found: ValidPackage | ReadValues,
   rendered: readonly ManifestObject[] | undefined,
   { mask, publicIn }: Reader = {},
 ): readonly ShownValue[] {
-  const confidential = confidentialValues(found);
+  const { sourced, confidential } = "sourced" in found ? found : readValues(found);
   const inSecrets = new SecretTexts((rendered ?? []).filter(isSecret).map(treeOf));
   const masks = [secretMaskOf(rendered ?? []), ...(mask === undefined ? [] : [mask])];
   const isPublic = publicIn && publicTestOf(publicIn, masks);
@@ -78,7 +89,7 @@ export function shownValues(
     const isUnknown = !isSmall && isPublic?.(String(value)) === false;
     return isSensitive || isUnknown || isRevealing(String(value)) ? MASK : value;
   };
-  return sourcedValues(found).map(({ keys, value, source, isConfidential }) => {
+  return sourced.map(({ keys, value, source, isConfidential }) => {
     const path = formatPath(keys.map(shownKey));
     const own = isConfidential ? MASK : masked(value, keys.some(isCredentialName));
     // Finds the credentials and the data of Secrets inside arguments and files.
