@@ -67,10 +67,13 @@ export class Revisions {
     const members = [...this.members(revision, addon)];
     const lines = members.map(([key, member]) => `${key} ${modeOf(member)} ${member.digest}`).sort();
     const changed = this.#namesOf(addon).filter(
-      (name) => name === addon || this.entryOf(name, revision)?.revision === revision,
+      (name) =>
+        this.#contains(revision, name) && (name === addon || this.entryOf(name, revision)?.revision === revision),
     );
     const failed = changed.reduce((sum, name) => sum + this.#failuresOf(name, revision), 0);
-    const others = Object.keys(failures ?? {}).filter((name) => addon === undefined && !changed.includes(name));
+    const others = Object.keys(failures ?? {}).filter(
+      (name) => addon === undefined && !changed.includes(name) && this.#contains(revision, name),
+    );
     const { inputsOfAll, ...packages } = this.#packagesOf(revision, addon);
     return {
       ...{ revision, time: note.time, cause: note.cause, digest: digestOfJson(JSON.stringify(lines)) },
@@ -120,7 +123,13 @@ export class Revisions {
       const manifest = this.#bodies.get(member);
       return manifest === undefined
         ? []
-        : { key, ref: parseRefKey(key), mode: modeOf(member), manifest: ownedBy(manifest, member.addon) };
+        : {
+            key,
+            ref: parseRefKey(key),
+            mode: modeOf(member),
+            manifest: ownedBy(manifest, member.addon),
+            ...(member.stagedFrom !== undefined && { isOnTrial: true as const }),
+          };
     });
     return { ...summary, contents };
   }
@@ -134,6 +143,11 @@ export class Revisions {
     );
     const contents = (await this.#bodies.load(hooks, signal)).map((manifest) => ({ manifest }));
     return maskOfRevisions(...revisions, { contents });
+  }
+
+  /** Before an add-on's first revision, {@link entryOf} gives an empty entry that has the number of the revision. */
+  #contains(revision: number, addon: string): boolean {
+    return revision >= (this.#state.addons.get(addon)?.firstRevision ?? Infinity);
   }
 
   /** Only the newest note gets failures, so those of a version that was never applied may be in a later one. */

@@ -54,3 +54,4 @@ export {
 } from "./revision-secrets.ts";
 export { SecretStore } from "./secret-store.ts";
 export { unservedKinds } from "./served.ts";
+export { withoutTrial } from "./trial-diff.ts";

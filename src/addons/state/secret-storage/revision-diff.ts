@@ -1,6 +1,7 @@
 import { secretMaskOf, treeOf } from "../../../kubernetes/manifest/index.ts";
 import {
   differsOnlyInMasks,
+  equalJson,
   type FieldChange,
   fieldDiff,
   type ObjectRef,
@@ -8,6 +9,7 @@ import {
   type SecretMask,
 } from "../../../kubernetes/object/index.ts";
 import type { Revision, RevisionObject } from "./revision.ts";
+import { withoutTrial } from "./trial-diff.ts";
 
 /** One object that differs between two revisions. */
 export interface RevisionChange {
@@ -51,7 +53,11 @@ function changeOf(before: RevisionObject | undefined, after: RevisionObject | un
     return [];
   const action = before === undefined ? "added" : after === undefined ? "removed" : "changed";
   const { file, line } = shown.manifest.origin;
-  const [was, is] = [before, after].map((object) => object && treeOf(object.manifest));
-  if (was && is && before?.mode === after?.mode && differsOnlyInMasks(was, is)) return [];
+  const [earlier, later] = [before, after].map(
+    (object) => object && { tree: treeOf(object.manifest), isOnTrial: object.isOnTrial === true },
+  );
+  const [was, is] = earlier && later ? withoutTrial(earlier, later) : [earlier?.tree, later?.tree];
+  const isOfTrial = earlier?.isOnTrial !== later?.isOnTrial && equalJson(was, is);
+  if (was && is && before?.mode === after?.mode && (isOfTrial || differsOnlyInMasks(was, is))) return [];
   return { action, ref: shown.ref, file, line, fields: fieldDiff(was, is, { ignore: [] }) };
 }

@@ -21,6 +21,8 @@ export interface RevisionObject {
   readonly ref: ObjectRef;
   readonly mode: RevisionMode;
   readonly manifest: ManifestObject;
+  /** Set for a DaemonSet that got the strategy `OnDelete` for a trial. */
+  readonly isOnTrial?: true;
 }
 
 /** How many objects were added, changed and removed since the previous revision. */
