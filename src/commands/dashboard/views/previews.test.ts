@@ -54,14 +54,16 @@ it("shows the changed line of a long value, counts the other fields, and binds t
   expect(previewOf("one").content).not.toBe(previewOf("two").content);
 });
 
-it("lists no write that waits for an add-on which stays unready, but names it", () => {
+it("shows each step that has a dependency with its condition", () => {
   const base = { action: "apply", addon: "base", object: name("ConfigMap", "base") } as const;
-  const app = { action: "apply", addon: "app", object: name("ConfigMap", "app"), isBlocked: true } as const;
+  const app = { action: "apply", addon: "app", object: name("ConfigMap", "app"), after: ["base", "web"] } as const;
 
-  const { steps, warnings } = previewPlanned({ before: planOf(), after: planOf(base, app) }, resume, UNPAUSING);
+  const { steps } = previewPlanned({ before: planOf(), after: planOf(base, app) }, resume, UNPAUSING);
 
-  expect(steps).toMatchObject([{ addon: "base" }]);
-  expect(warnings).toEqual([expect.stringContaining("are ready: ConfigMap default/app")]);
+  expect(steps).toMatchObject([
+    { addon: "base", reason: expect.not.stringContaining("Only once") },
+    { addon: "app", reason: expect.stringContaining("Only once base, web are in sync and ready.") },
+  ]);
 });
 
 const CRD = { group: "apiextensions.k8s.io", kind: "CustomResourceDefinition", namespace: "", name: "z" };

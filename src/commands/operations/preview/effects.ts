@@ -46,18 +46,13 @@ export function effectsOf(before: PlanReport, after: PlanReport, { status, addon
   const written = new Set(own.map(({ object }) => refKey(object)));
   const freed = waitingFor(touched, status, after);
   const waits = new Map(waitingPrunes(after.held).map((wait) => [refKey(wait.object), wait]));
-  const blocked = new Set(after.steps.flatMap(({ addon, isBlocked }) => (isBlocked ? addon : [])));
-  const all = after.steps.map((step) => {
+  const steps = after.steps.flatMap((step) => {
     const wait = waits.get(refKey(step.object));
     const effects = wait === undefined ? effectsOfStep(step) : [{ ...wait.effect, addon: step.addon }];
     if (isNew(step) || freed.has(step.addon) || wait?.about.some((key) => written.has(key))) return effects;
     // A plan cannot tell when a wait ends, so a pending deletion of a changed add-on may be the action's doing.
     return touched.has(step.addon) ? effects.filter(deletes) : [];
   });
-  // A blocked write does not happen now. A deletion is listed however late it comes.
-  const isLater = (effect: Effect, at: number): boolean => after.steps[at]?.isBlocked === true && !deletes(effect);
-  const steps = all.flatMap((effects, at) => effects.filter((effect) => !isLater(effect, at)));
-  const later = all.flatMap((effects, at) => effects.filter((effect) => isLater(effect, at)));
   const isNewPackage = lacking(before.packages, ({ name, action, input, failed, paused }) => [
     name,
     action,
@@ -70,15 +65,9 @@ export function effectsOf(before: PlanReport, after: PlanReport, { status, addon
   const isNewWarning = lacking(before.warnings, (each) => [each.addon, each.message]);
   const isNewProblem = lacking(before.problems, ({ file, line }) => [file, line]);
   const warnings = [
-    ...packages.filter(({ name }) => !blocked.has(name)).flatMap(describePackage),
-    ...sentence(
-      "These objects change only once the add-ons that they wait for are ready",
-      later.map(({ object }) => describeRef(object)),
-    ),
+    ...packages.flatMap((each) => describePackage(each, awaitedBy(after, each.name))),
     ...(after.warnings ?? []).flatMap((each) =>
-      isNewWarning(each) || isOwn(each.addon) || later.some((step) => step.addon === each.addon)
-        ? `${each.addon}: ${each.message}`
-        : [],
+      isNewWarning(each) || isOwn(each.addon) ? `${each.addon}: ${each.message}` : [],
     ),
     ...after.problems.flatMap((each) =>
       each.file !== "" && (isNewProblem(each) || isOwn(addonOfFileIn(status, each.file)))
@@ -146,6 +135,7 @@ function effectsOfStep(step: StepReport): readonly Effect[] {
   const { object, addon, diff, file, line = 0, takes = [], deletesClaims = [] } = step;
   const isDelayed = step.action === "wait" || step.action === "hold";
   const note = [
+    ...conditionOf(step.after),
     ...(isDelayed ? [`It ${step.action === "hold" ? "is held" : "waits"}: ${step.reason}.`] : []),
     ...(step.recreates ? ["It is deleted and created again."] : []),
     ...(step.restarts ? ["Its Pods restart."] : []),
@@ -162,6 +152,17 @@ function effectsOfStep(step: StepReport): readonly Effect[] {
   ];
 }
 
+/** A preview does not predict which add-ons become ready. */
+function conditionOf(awaited: readonly string[] = []): readonly string[] {
+  return awaited.length === 0
+    ? []
+    : [`Only once ${awaited.join(", ")} ${awaited.length === 1 ? "is" : "are"} in sync and ready.`];
+}
+
+function awaitedBy({ steps }: PlanReport, name: string): readonly string[] {
+  return [...new Set(steps.flatMap(({ addon, after = [] }) => (addon === name ? after : [])))];
+}
+
 function actionOf({ action, uid, recreates }: StepReport): Effect["action"] {
   if (recreates) return "recreate";
   if (action === "ensure") return "apply";
@@ -172,11 +173,14 @@ function actionOf({ action, uid, recreates }: StepReport): Effect["action"] {
 
 const PACKAGE_ACTIONS = { install: "installed", upgrade: "upgraded", migrate: "taken over", uninstall: "uninstalled" };
 
-function describePackage(plan: NonNullable<PlanReport["packages"]>[number]): readonly string[] {
+function describePackage(
+  plan: NonNullable<PlanReport["packages"]>[number],
+  awaited: readonly string[],
+): readonly string[] {
   const { name, action, hooks, replaced = [], dropped = [], failed, paused } = plan;
   if (failed || paused) return [];
   return [
-    `Package ${name} is ${PACKAGE_ACTIONS[action]}.`,
+    [`Package ${name} is ${PACKAGE_ACTIONS[action]}.`, ...conditionOf(awaited)].join(" "),
     ...sentence(`These hooks of ${name} run`, hooks),
     ...sentence(`These generated values of ${name} are replaced`, replaced),
     ...sentence(`These objects of ${name} are pruned afterwards`, dropped),
