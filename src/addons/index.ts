@@ -58,6 +58,7 @@ export {
   describeHold,
   explainFinding,
   type NextCommand,
+  purposeOf,
   readerOf,
   unpause,
   withCommands,

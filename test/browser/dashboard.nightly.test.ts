@@ -237,6 +237,9 @@ if (chromium.kind === "missing") {
 
       await page.getByRole("heading", { name: "dns" }).waitFor();
       expect(await page.title()).toContain("Object");
+
+      await page.goBack();
+      await page.locator(".grid:focus .is-active", { hasText: "dns" }).waitFor();
     });
   });
 }

@@ -99,7 +99,7 @@ if (chromium.kind === "missing") {
       const page = await pages.open(browser, { url: `${follower.page()}#token=any` });
 
       await page.getByText(/not the leader, and applies nothing.*no Lease.*--leader-elect=false/).waitFor();
-      await page.locator(".attention-item", { hasText: /Waiting.*default\/a.*not the leader/ }).waitFor();
+      await page.locator(".attention-item", { hasText: /default\/a: waiting.*not the leader/ }).waitFor();
       expect(await page.locator("main").textContent()).not.toMatch(/paused|Another instance/i);
       expect(follower.log).not.toContain("paused");
       for (const command of ["status", "dashboard"])

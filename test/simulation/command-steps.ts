@@ -167,7 +167,7 @@ function readAdvice(simulation: Simulation, addon: Addon): Promise<readonly { pu
       purpose,
       args: line
         .split(/ +/)
-        .map((word) => (word === "DIR" ? world.directoryOf(world.checkout) : word.replaceAll("'", ""))),
+        .map((word) => (word === "." ? world.directoryOf(world.checkout) : word.replaceAll("'", ""))),
     }));
   });
 }

@@ -86,6 +86,7 @@ export const MOCK_SUMMARY: AddonsSummary = {
       .map((first) => ({ look: appearanceOfAddon(first), count: own.length, names: own.map(({ name }) => name) }));
   }),
   troubled,
+  moreTroubled: 0,
 };
 
 export function mockAddon(name: string | null, rows: readonly ObjectRowView[]): AddonDetail | undefined {
@@ -99,11 +100,12 @@ export function mockAddon(name: string | null, rows: readonly ObjectRowView[]): 
     rows: rows.slice(0, 10).map((row) => ({ ...row, hasPods: row.kind === "Deployment" })),
     hooks: [{ ...job, hasPods: true, event: "pre-upgrade", state: name === "database" ? "failed" : "idle" }],
     descriptorOverrides: [{ file: "/etc/kubernetes/overrides/site.yaml", line: 1, paths: ["spec.values.replicas"] }],
+    mayHaveLogs: name === "database",
     overridden: [],
     graph: Object.entries(addon.path in edges ? edges : {}).map(([each, after]) => ({
       name: each,
       after: after as readonly string[],
-      status: PROBLEMS[each] ?? { state: "ready" },
+      look: appearanceOfAddon(PROBLEMS[each] ?? { state: "ready" }),
     })),
     held: { confirmable: 0, objects: [] },
   };

@@ -1,6 +1,7 @@
 import type { ObjectState } from "../../src/base/appearance/index.ts";
+import type { ObjectPage } from "../../src/commands/dashboard/api/addon-types.ts";
 import type { RevisionDiff, Revisions } from "../../src/commands/dashboard/api/history-types.ts";
-import type { ObjectDetail, ObjectRowView, TimelineEntry } from "../../src/commands/dashboard/api/object-types.ts";
+import type { ObjectRowView, TimelineEntry } from "../../src/commands/dashboard/api/object-types.ts";
 import type { Overview } from "../../src/commands/dashboard/api/overview-types.ts";
 import type { SriovStatusReport } from "../../src/sriov/controllers/policies/index.ts";
 import { MOCK_SUMMARY } from "./addons.ts";
@@ -170,7 +171,7 @@ export function mockOverview(rows: readonly ObjectRowView[]): Overview {
   };
 }
 
-export function mockDetail(row: ObjectRowView, rows: readonly ObjectRowView[]): ObjectDetail {
+export function mockDetail(row: ObjectRowView, rows: readonly ObjectRowView[]): ObjectPage {
   const us = { manager: "keelson", operation: "Apply", isUs: true, time: ago(95) };
   const other = {
     manager: "kube-controller-manager",
@@ -180,6 +181,7 @@ export function mockDetail(row: ObjectRowView, rows: readonly ObjectRowView[]): 
     time: ago(3),
   };
   return {
+    causes: [],
     row,
     apiVersion: row.group === "" ? "v1" : `${row.group}/v1`,
     uid: "4a1c8a55-6a55-4c1b-a7c5-1a2b3c4d5e6f",

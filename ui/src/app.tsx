@@ -2,6 +2,7 @@ import { Fragment, type JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { ActionDialog } from "./actions/action-dialog.tsx";
 import { SignIn } from "./actions/sign-in.tsx";
+import { GRID_ID } from "./objects/grid.tsx";
 import { AddonPage } from "./pages/addon.tsx";
 import { AddonsPage } from "./pages/addons.tsx";
 import { HistoryPage } from "./pages/history.tsx";
@@ -82,7 +83,8 @@ function useFocusOnNavigation(page: Route["page"], subject: string): void {
       return;
     }
     const main = document.getElementById("main");
-    main?.focus({ preventScroll: true });
+    // The list of objects takes the focus by itself when the user returns to it.
+    if (document.activeElement?.id !== GRID_ID) main?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page, subject]);
 }

@@ -80,6 +80,8 @@ export class Store {
   );
   /** The list of objects with the filter that it last had. */
   readonly objectsHref: Signal<string> = signal(hrefOf("objects"));
+  /** The key of the object that was opened from that list. */
+  readonly openedObject: Signal<string | undefined> = signal(undefined);
   /** Incremented when the user changes. The pages then start afresh, without the former user's data. */
   readonly session: Signal<number> = signal(0);
   /** Incremented whenever pages should refetch their data. */

@@ -110,7 +110,7 @@ export function causesOf(status: Status, { now, hooks = [] }: Reading): readonly
   ];
   const after = [
     ...(status.dependencies ?? []).map((wait) => ofDependency(wait, byName.get(wait.addon), now)),
-    ...upgrades.flatMap(ofUpgrade),
+    ...upgrades.flatMap((each) => ofUpgrade(each, byName.get(each.addon))),
     ...verdicts.flatMap((each) => ofVerdict(each, byName.get(each.addon))),
     // Unready workloads come first: they are often the reason that other objects cannot be applied.
     ...ofUnready(status, byName),
@@ -235,17 +235,22 @@ function ofDependency(wait: DependencyReport, record: Addon | undefined, now: nu
   };
 }
 
-function ofUpgrade(upgrade: UpgradeReport): readonly Cause[] {
+function ofUpgrade(upgrade: UpgradeReport, record: Addon | undefined): readonly Cause[] {
   const { addon, revision, reason } = upgrade;
   if (reason === undefined) return [];
-  const words = { ...worded("The upgrade is not healthy", reason), text: describeUpgrade(upgrade) };
+  const phase = record?.versionPhase;
+  const words = { ...worded(`The upgrade is ${conditionOf(phase)}`, reason), text: describeUpgrade(upgrade, phase) };
   const remedy = `The upgrade is ${outlookOf(upgrade)}.`;
   return [{ kind: "upgrade", addon, ...words, remedy, revision, next: [rollBack(addon)] }];
 }
 
-/** Why an upgrade is not healthy, and what happens to it. */
-export function describeUpgrade(upgrade: UpgradeReport): string {
-  return `the upgrade is not healthy (${upgrade.reason}); it is ${outlookOf(upgrade)}`;
+/** Why an upgrade is not ready, and what happens to it if it stays so. */
+export function describeUpgrade(upgrade: UpgradeReport, phase: Addon["versionPhase"]): string {
+  return `the upgrade is ${conditionOf(phase)} (${upgrade.reason}); it is ${outlookOf(upgrade)}`;
+}
+
+function conditionOf(phase: Addon["versionPhase"]): string {
+  return phase === "rolling-out" ? "rolling out" : "not healthy";
 }
 
 function outlookOf({ revision, rollbackAfter, suspended }: UpgradeReport): string {

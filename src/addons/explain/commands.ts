@@ -22,15 +22,15 @@ export interface Reader {
 }
 
 /**
- * How a status's commands are printed if its source is at `path`. A commit or an artifact cannot be edited, so a placeholder
- * stands for a local checkout. `plan` reads the environment from the cluster, but not the paths of the overrides.
+ * How a status's commands are printed if its source is at `path`. A commit or an artifact cannot be edited, so its
+ * commands are for a local checkout. `plan` reads the environment from the cluster, but not the paths of the overrides.
  */
 export function readerOf(
   { overrides }: { readonly overrides?: { readonly path: string; readonly paths?: readonly string[] } },
-  path: string,
+  path: string | undefined,
 ): Reader & { readonly overrides: readonly string[] } {
   return {
-    directory: isRemotePath(path) ? undefined : path,
+    directory: path === undefined || isRemotePath(path) ? undefined : path,
     overrides: overrides === undefined ? [] : (overrides.paths ?? [overrides.path]),
   };
 }
@@ -38,7 +38,7 @@ export function readerOf(
 const DIR = "DIR";
 
 /** The command as a line for a POSIX shell. */
-export function commandLine({ args }: NextCommand, { directory = DIR, overrides = [], set = "" }: Reader = {}): string {
+export function commandLine({ args }: NextCommand, { directory = ".", overrides = [], set = "" }: Reader = {}): string {
   const [verb, first, ...rest] = args;
   const words =
     verb === "plan" && first === DIR
@@ -47,9 +47,14 @@ export function commandLine({ args }: NextCommand, { directory = DIR, overrides 
   return ["keelson", ...words, ...(set === "" ? [] : ["--set", set])].map(shellQuote).join(" ");
 }
 
+/** What a command is for. If the reader has no path for the source, it also says where to run the command. */
+export function purposeOf({ purpose, args }: NextCommand, { directory }: Reader = {}): string {
+  return args[1] === DIR && directory === undefined ? `${purpose}, in your add-on directory` : purpose;
+}
+
 /** A text with its suggested commands, for an output that has only one line. */
 export function withCommands(text: string, next: readonly NextCommand[] = []): string {
-  return [text, ...next.map((command) => `${command.purpose}: ${commandLine(command)}`)].join(". ");
+  return [text, ...next.map((command) => `${purposeOf(command)}: ${commandLine(command)}`)].join(". ");
 }
 
 /** The command that checks a fix. Without an add-on, the command checks the whole set. */

@@ -17,6 +17,8 @@ export interface ReasonReport {
   readonly next?: readonly NextCommand[];
   /** The hook whose failure `message` reports, such as `the pre-upgrade hook Job migrate`. */
   readonly failedHook?: string;
+  /** Where a new version is. Absent once it has passed. */
+  readonly versionPhase?: "on-trial" | "rolling-out" | "watched" | "failed";
 }
 
 /**

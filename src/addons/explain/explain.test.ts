@@ -8,7 +8,7 @@ const commandsOf = (reason: Reason | Observation): string[] =>
   explain(reason, { name: "dns/" }).next.map((each) => commandLine(each));
 
 it.each<[Reason | Observation, string]>([
-  [{ kind: "error", error: "invalid YAML" }, "keelson plan DIR dns/"],
+  [{ kind: "error", error: "invalid YAML" }, "keelson plan . dns/"],
   [{ kind: "step-failed", error: "the hook failed", isChart: true }, "keelson retry dns/"],
   [{ kind: "damaged-state", error: "a Secret is missing" }, "keelson fsck"],
   [{ kind: "invalid-request", entry: "pin.a.json is invalid" }, "keelson resume"],

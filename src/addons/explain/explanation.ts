@@ -15,6 +15,8 @@ export type Stage =
   | "hooks"
   | "orphaning"
   | "unmanaged"
+  /** Only on the dashboard: the status does not list an add-on of which only kept objects are left. */
+  | "removed"
   | "current";
 
 /**

@@ -8,7 +8,16 @@
  * Invariants: it is pure, and never compares the text of messages. No decision reads its result.
  */
 export { type Cause, causesOf, describeHold, describeUpgrade, withoutClaim } from "./causes.ts";
-export { checkFix, commandLine, type NextCommand, readerOf, resume, unpause, withCommands } from "./commands.ts";
+export {
+  checkFix,
+  commandLine,
+  type NextCommand,
+  purposeOf,
+  readerOf,
+  resume,
+  unpause,
+  withCommands,
+} from "./commands.ts";
 export type { DependencyReport, UnreadyReport, UpgradeReport, VerdictReport, VersionFinding } from "./entries.ts";
 export { explain } from "./explain.ts";
 export type { Explanation, Observation, Stage } from "./explanation.ts";

@@ -1,16 +1,17 @@
 import { isKeelsonError } from "../../base/errors/index.ts";
 import { secretMaskOf, treeOf } from "../../kubernetes/manifest/index.ts";
 import { digestOf, fieldDiff, groupVersionKindOf, parseRefKey } from "../../kubernetes/object/index.ts";
-import { type Addon, activeOf, type HookPhase, named, renderOf, wantedOf } from "../decide/index.ts";
+import { type Addon, activeOf, type HookPhase, type Member, named, renderOf, wantedOf } from "../decide/index.ts";
 import type { SetView } from "../situation/view.ts";
 import { type ShownValue, shownValues } from "../source/index.ts";
-import type { HookEvent } from "../state/secret-storage/index.ts";
+import { type HookEvent, withoutTrial } from "../state/secret-storage/index.ts";
 import { loadOwnSecrets, ownSecrets, secretManifests, secretObjects } from "../state/store/index.ts";
 import { eventOf } from "../state/store/rendered.ts";
 import type { AddonDetails, HookReport, PendingChange } from "../status/addon-details.ts";
 import { differences, placedMembers } from "../status/waiting.ts";
 import { hooksOf } from "../tasks/hooks/hooks.ts";
 import { cachedRender, lastRender } from "../tasks/steps/stored-render.ts";
+import type { ActiveValues } from "./active-values.ts";
 import type { SetParts } from "./parts.ts";
 
 const EVENTS: readonly HookEvent[] = [
@@ -23,7 +24,7 @@ const EVENTS: readonly HookEvent[] = [
 ];
 
 /** Returns the details of one add-on from in-memory state. */
-export function addonDetails(parts: SetParts, addon: string): AddonDetails {
+export function addonDetails(parts: SetParts, addon: string, values: ActiveValues): AddonDetails {
   const { packages, view } = parts;
   const found = packages.foundOf(addon);
   const record = view.state.addons.get(addon);
@@ -31,7 +32,7 @@ export function addonDetails(parts: SetParts, addon: string): AddonDetails {
     descriptor: found?.kind === "valid" ? found.descriptor : undefined,
     hooks: record === undefined ? [] : hookReports(view, record),
     overrides: view.source?.overrides?.ofDescriptor(addon) ?? [],
-    values: () => valuesOfAddon(parts, addon),
+    values: () => values.of(parts, addon),
     loadValueMasks: (signal) => loadValueMasks(parts, addon, signal),
     pending: () => pendingChanges(parts, addon),
     secretObjects: () => secretObjects(view, addon),
@@ -71,16 +72,9 @@ function hookReports({ bodies }: SetView, addon: Addon): readonly HookReport[] {
 
 /**
  * Returns the chart values of the add-on's version in the source, or undefined if it is not a valid package with a chart.
- * They are masked by the Secrets of every stored version, and all of them until {@link loadValueMasks} has read those.
- *
- * @param canReadFiles true if the user has access to the source files. If false, only the values that are known to be public
- *   are shown, and none until the current files have been rendered.
+ * They are for a user who may read the files. They are masked by the Secrets of every stored version, and all of them until {@link loadValueMasks} has read those.
  */
-export function valuesOfAddon(
-  { packages, view, engine }: SetParts,
-  addon: string,
-  canReadFiles = false,
-): readonly ShownValue[] | undefined {
+export function valuesOfAddon({ packages, view, engine }: SetParts, addon: string): readonly ShownValue[] | undefined {
   const found = packages.foundOf(addon);
   const record = view.state.addons.get(addon);
   if (found?.kind !== "valid" || found.descriptor.spec.chart === undefined) return undefined;
@@ -90,9 +84,8 @@ export function valuesOfAddon(
   const stored = ownSecrets(view, addon);
   const own = [...(render?.objects ?? []), ...(render?.hooks ?? [])];
   const rendered = stored && [...own, ...stored];
-  const reader = { mask: engine.mask, ...(!canReadFiles && { publicIn: own }) };
   try {
-    return shownValues(found, canReadFiles || (fitting && render) ? rendered : undefined, reader);
+    return shownValues(found, rendered, { mask: engine.mask });
   } catch (error) {
     // Ignore the error here. Rendering the chart fails with the same error, and reports it.
     if (isKeelsonError(error)) return undefined;
@@ -123,9 +116,13 @@ function pendingChanges({ view, engine }: SetParts, addon: string): readonly Pen
     ...secretManifests(view),
     ...Array.from(engine.desired.objects.values(), (each) => each.manifest),
   ]);
-  return differences(placed, wanted).map(({ action, key, member }) => {
-    const [before, after] = action === "changed" ? [placed.get(key), member].map((each) => view.manifestOf(each)) : [];
-    const fields = before && after ? mask.changes(fieldDiff(treeOf(before), treeOf(after), { ignore: [] })) : [];
-    return { action, object: parseRefKey(key), fields };
+  const sideOf = (member: Member | undefined): Parameters<typeof withoutTrial>[0] | undefined => {
+    const manifest = view.manifestOf(member);
+    return manifest && { tree: treeOf(manifest), isOnTrial: member?.stagedFrom !== undefined };
+  };
+  return differences(placed, wanted).flatMap(({ action, key, member }) => {
+    const [before, after] = action === "changed" ? [placed.get(key), member].map(sideOf) : [];
+    const fields = before && after ? mask.changes(fieldDiff(...withoutTrial(before, after), { ignore: [] })) : [];
+    return before?.isOnTrial && fields.length === 0 ? [] : { action, object: parseRefKey(key), fields };
   });
 }

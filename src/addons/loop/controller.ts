@@ -36,6 +36,7 @@ import { AddonReporter } from "../status/reporter.ts";
 import { newestRevision } from "../status/source-state.ts";
 import type { LeaderReport } from "../status/status-reports.ts";
 import type { AddonObserver, AddonView } from "../status/view.ts";
+import { ActiveValues } from "./active-values.ts";
 import { addonDetails, digestOfSource } from "./addon-details.ts";
 import { type AdmissionOptions, applyAdmissionControls } from "./admission.ts";
 import { beforeResume } from "./control/resumption.ts";
@@ -82,6 +83,7 @@ const DEFAULT_ACCOUNT = { namespace: "kube-system", name: "default" };
 
 /** The add-on daemon. Connects the reconcile loop to leader election and to the watch on the manifest source. */
 export class AddonController {
+  readonly #values: ActiveValues = new ActiveValues();
   readonly #ports: Omit<AddonPorts, "client"> & { readonly client: KubeReader };
   readonly #clients: TermClients;
   readonly #options: AddonOptions;
@@ -263,7 +265,8 @@ export class AddonController {
       status: () => loop.status({ isComplete: true }),
       sourceDigest: (addon) => digestOfSource(loop.parts, addon),
       secretNames: () => secretNamesOf(loop.parts),
-      details: (addon) => addonDetails(loop.parts, addon),
+      rememberValues: () => this.#values.remember(loop.parts),
+      details: (addon) => addonDetails(loop.parts, addon, this.#values),
     };
   }
 

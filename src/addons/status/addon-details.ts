@@ -15,7 +15,7 @@ export interface AddonDetails {
    * The values of the add-on's Helm chart, if it has one, with secrets masked. `values` and `pending` are computed on
    * demand, because only the add-on's detail page needs them.
    */
-  readonly values: () => readonly ShownValue[] | undefined;
+  readonly values: () => AddonValues | undefined;
   /** Reads the Secrets of the add-on's earlier versions. While one is missing, `values` masks everything. */
   readonly loadValueMasks: (signal: AbortSignal) => Promise<void>;
   readonly pending: () => readonly PendingChange[];
@@ -23,6 +23,18 @@ export interface AddonDetails {
   readonly secretObjects: () => readonly KubeObject[];
   /** The dependencies of all add-ons, not only of this one. */
   readonly dependencies: readonly Dependency[];
+}
+
+/** A chart's values. */
+export interface AddonValues {
+  readonly values: readonly AddonValue[];
+  /** False if they are those of the files, because this process has never read those of the active version. */
+  readonly isActive: boolean;
+}
+
+/** One of a chart's values, and what the files do to it. */
+export interface AddonValue extends ShownValue {
+  readonly change?: "added" | "changed" | "removed";
 }
 
 /** One object that will be added, changed or removed when the add-on's version in the source is applied. */

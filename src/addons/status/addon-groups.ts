@@ -28,7 +28,7 @@ function groupsOf(addons: readonly AddonStatus[]): readonly AddonGroup[] {
   const groups = new Map<string, AddonGroup & { readonly addons: string[] }>();
   for (const addon of addons) {
     const { name, state, stage, asDeclared, healthy, pending, blocked, renamedTo, objects, converged, ready } = addon;
-    const { version, chart, revision } = addon;
+    const { version, chart, revision, versionPhase, unproven, paused } = addon;
     const entry = `${objects} ${converged} ${ready} ${name}`;
     // Keep `renamedTo`: commands need it to find a pinned add-on by its new name.
     const shared = {
@@ -38,6 +38,9 @@ function groupsOf(addons: readonly AddonStatus[]): readonly AddonGroup[] {
       ...(stage && { stage }),
       ...(pending && { pending }),
       ...(blocked && { blocked }),
+      ...(versionPhase && { versionPhase }),
+      ...(unproven && { unproven }),
+      ...(paused && { paused }),
       ...(renamedTo && { renamedTo }),
       ...(version !== undefined && { version }),
       ...(chart && { chart }),

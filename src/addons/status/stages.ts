@@ -166,6 +166,7 @@ function completed(subject: Subject, own: AddonStage): AddonStage {
   return { ...own, isBlocked, revision: subject.addon.history.at(-1)?.restores };
 }
 
+/** A version on trial is active, although it differs from the files in its DaemonSets' strategy. */
 function hasItsFiles(subject: Subject): boolean {
-  return isActive(subject.addon, wantedOf(subject.view.situation, subject));
+  return subject.choice.reason.kind === "trial" || isActive(subject.addon, wantedOf(subject.view.situation, subject));
 }

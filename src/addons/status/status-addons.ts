@@ -1,5 +1,5 @@
 import type { EngineStatus } from "../../engine/index.ts";
-import { isHeld } from "../../engine/index.ts";
+import { isHeld, UNTIL_PACKAGE_PROCEEDS } from "../../engine/index.ts";
 import { compareText } from "../../kubernetes/object/index.ts";
 import type { PackageView } from "../desired/package-view.ts";
 import {
@@ -46,7 +46,10 @@ export interface AddonsInput {
 type Part = Pick<FileStatus, "state" | "objects" | "converged" | "ready"> & {
   readonly isOutOfSync?: boolean;
   readonly isHeld?: boolean;
+  readonly unready?: FileStatus["unready"];
 };
+
+type Subject = Pick<AddonStatus, "name" | "versionPhase">;
 
 /** One status for each add-on, by name. Pure. */
 export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
@@ -55,6 +58,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
   const warned = warningsByAddon(input);
   const failed = new Set(input.verdicts?.flatMap(({ addon, verdict }) => (verdict === "failed" ? addon : [])));
   const onTrial = new Set(input.verdicts?.filter(isOnTrial).map(({ addon }) => addon));
+  const phaseOf = phasesIn(input);
   const views = new Map(packages.map((each) => [each.name, each]));
   return [...partsByAddon(input)]
     .sort(([a], [b]) => compareText(a, b))
@@ -73,6 +77,7 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
       const stage = stages.get(name) ?? CURRENT;
       const { errorDigest, ...versions } = input.recordOf?.(name, { rows: rows.get(name) ?? [], files }) ?? {};
       const held = own.filter((part) => part.isHeld).length;
+      const phase = phaseOf(name, own);
       return {
         ...addonNamed(name, files === undefined ? [] : [files]),
         state,
@@ -81,7 +86,8 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         objects,
         converged,
         ready,
-        ...stageReport(name, stage, input),
+        ...stageReport({ name, ...phase }, stage, input),
+        ...phase,
         ...(stage.stage === "hooks" && files?.hook && { hook: files.hook }),
         ...(stage.stage === "failed" && files?.failedHook !== undefined && { failedHook: files.failedHook }),
         ...versions,
@@ -91,6 +97,40 @@ export function addonStatuses(input: AddonsInput): readonly AddonStatus[] {
         ...(warnings.length === 0 ? {} : { warnings }),
       };
     });
+}
+
+/** Returns a function that says where an add-on's version is, and what it waits for. */
+function phasesIn(
+  input: AddonsInput,
+): (name: string, parts: readonly Part[]) => Pick<AddonStatus, "versionPhase" | "unproven" | "paused"> {
+  const verdicts = new Map(input.verdicts?.map((each) => [each.addon, each]));
+  const upgrades = new Map(input.upgrades?.map((each) => [each.addon, each]));
+  const paused = pausedAddons(input);
+  return (name, parts) => {
+    const verdict = verdicts.get(name);
+    const pause = paused.has(name) ? ({ paused: true } as const) : {};
+    if (verdict?.verdict === "failed") return { versionPhase: "failed", ...pause };
+    if (verdict !== undefined && isOnTrial(verdict)) return { versionPhase: "on-trial", ...pause };
+    const versionPhase = phaseOfUpgrade(upgrades.get(name), parts);
+    return { ...(versionPhase && { versionPhase }), ...(verdict && { unproven: true }), ...pause };
+  };
+}
+
+/** An upgrade with a failed object or a crashing Pod has no phase until it gets its verdict. */
+function phaseOfUpgrade(upgrade: UpgradeReport | undefined, parts: readonly Part[]): AddonStatus["versionPhase"] {
+  if (upgrade === undefined) return undefined;
+  if (upgrade.reason === undefined) return "watched";
+  const hasFault = ({ state, isHeld, unready = [] }: Part): boolean =>
+    (state === "failed" && isHeld !== true) || unready.some(({ crashes }) => crashes);
+  return parts.some(hasFault) ? undefined : "rolling-out";
+}
+
+/** Keelson pauses objects too, while their package waits. Those do not count. */
+function pausedAddons({ engine, known }: AddonsInput): ReadonlySet<string | undefined> {
+  return new Set([
+    ...engine.paused.flatMap(({ step, until }) => (until === UNTIL_PACKAGE_PROCEEDS ? [] : known.addonOf(step.key))),
+    ...engine.kept.flatMap(({ addon, filter }) => (filter === "paused" ? addon : [])),
+  ]);
 }
 
 /** Everything that counts towards the state of each add-on. An add-on without any part is not listed. */
@@ -136,13 +176,14 @@ function warningsByAddon({ packages, warnings = [] }: AddonsInput): ReadonlyMap<
 
 /** Which version of an add-on is active, and why. */
 function stageReport(
-  name: string,
+  subject: Subject,
   { stage, reason, explanation, isBlocked, revision, renamedTo }: AddonStage,
   input: AddonsInput,
 ): ReasonReport & Pick<AddonStatus, "pending" | "blocked" | "revision" | "renamedTo"> {
+  const { name } = subject;
   const own = { stage, reasonKind: explanation?.kind ?? "routine", message: reason };
   const { message, reasonKind, ...shown } =
-    own.reasonKind === "blocked" ? own : { ...own, ...ofHealth(name, stage, input) };
+    own.reasonKind === "blocked" ? own : { ...own, ...ofHealth(subject, stage, input) };
   return {
     ...shown,
     ...(explanation && { title: explanation.title }),
@@ -157,7 +198,7 @@ function stageReport(
 
 /** Single objects can wait for a dependency, and an upgrade can be unhealthy, while the version of the files is active. */
 function ofHealth(
-  name: string,
+  { name, versionPhase }: Subject,
   stage: AddonStage["stage"],
   { dependencies = [], upgrades = [] }: AddonsInput,
 ): ReasonReport {
@@ -167,5 +208,7 @@ function ofHealth(
     return { stage: "waiting", reasonKind: "dependency", message };
   }
   const upgrade = upgrades.find(({ addon }) => addon === name);
-  return upgrade?.reason === undefined ? {} : { reasonKind: "upgrade", message: describeUpgrade(upgrade) };
+  return upgrade?.reason === undefined
+    ? {}
+    : { reasonKind: "upgrade", message: describeUpgrade(upgrade, versionPhase) };
 }

@@ -114,6 +114,10 @@ export interface AddonStatus extends Addon, ReasonReport {
   readonly pending?: true;
   /** The whole `pending` version is waiting or has failed, not only some of its objects. */
   readonly blocked?: true;
+  /** Its version waits for evidence that it works. The status's `verdicts` say for which. */
+  readonly unproven?: true;
+  /** A write or a deletion waits for the end of a user's pause. */
+  readonly paused?: true;
   /** Identifies the errors in the plain files of a broken or failed add-on. */
   readonly errorDigest?: string;
   /** The Helm hook that the add-on is waiting for. */

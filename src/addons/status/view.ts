@@ -37,5 +37,7 @@ export interface AddonView {
   sourceDigest(addon?: string): string;
   /** The names that came from secret values. A text for readers outside the cluster must not have them. */
   secretNames(): readonly SecretName[];
+  /** Keeps the chart values that the files have now, so that `details` has them after the files have changed. */
+  rememberValues(): void;
   readonly details: (addon: string) => AddonDetails;
 }

@@ -5,6 +5,9 @@ import type { Appearance, ObjectState, PhaseView, ReadinessView } from "./states
 interface AddonFacts {
   readonly state: "broken" | "failed" | "progressing" | "waiting" | "ready";
   readonly stage?: string;
+  readonly versionPhase?: string;
+  readonly unproven?: boolean;
+  readonly paused?: boolean;
   readonly held?: number;
   readonly objects?: number;
   readonly converged?: number;
@@ -76,22 +79,31 @@ const STAGE_LABELS: Readonly<Record<string, string>> = {
  * The label comes from its `stage`, which says why the running version is active, such as `pinned`. For the default stage,
  * `current`, the label shows the state instead. Unknown values from a newer Keelson release are used as the label.
  */
-export function appearanceOfAddon({
-  state,
-  stage = "current",
-  held = 0,
-  objects,
-  converged,
-  ready,
-}: AddonFacts): Appearance {
+export function appearanceOfAddon(addon: AddonFacts): Appearance {
+  const { state, stage = "current", versionPhase } = addon;
   const look = ADDON_STATES[state] ?? { tone: "quiet", label: state };
-  if (stage === "current") {
-    const isOnlyHeld = held > 0 && state === "failed" && converged === objects && ready === objects;
-    return isOnlyHeld ? { ...look, label: "Prune held" } : look;
-  }
+  if (stage === "current") return refined(look, addon);
+  // The stage of a trial is `waiting`, which the rollout to the other nodes is.
+  if (stage === "waiting" && versionPhase === "failed") return look;
+  if (stage === "waiting" && versionPhase === "on-trial" && look !== STATES.failed)
+    return { ...look, label: "On trial" };
   const label = STAGE_LABELS[stage] ?? stage.charAt(0).toUpperCase() + stage.slice(1);
   const isFailureHidden = look === STATES.failed && label !== look.label && stage !== "rolled-back";
   return { ...look, label: isFailureHidden ? `${label}, failed` : label };
+}
+
+/** A more exact label for the state of an add-on that follows its files. */
+function refined(look: Appearance, addon: AddonFacts): Appearance {
+  const { state, versionPhase, unproven, paused, held = 0, objects, converged, ready } = addon;
+  if (look === STATES.failed) {
+    const isOnlyHeld = held > 0 && state === "failed" && converged === objects && ready === objects;
+    return isOnlyHeld && versionPhase !== "failed" ? { ...look, label: "Prune held" } : look;
+  }
+  if (paused) return STATES.paused;
+  if (versionPhase === "rolling-out") return { tone: "busy", label: "Rolling out" };
+  if (state !== "ready") return look;
+  if (unproven) return { tone: "warn", label: "Ready, unproven" };
+  return versionPhase === "watched" ? { ...look, label: "Ready, watched" } : look;
 }
 
 /**

@@ -27,7 +27,7 @@ export function changedLines(
 function lineDiff(before: string, after: string): readonly DiffLine[] {
   const context = CONTEXT.lines;
   const whole = structuredPatch("", "", before, after, "", "", { context, maxEditLength: MAX_EDITS });
-  if (whole !== undefined) return linesOfHunks(whole.hunks, 0);
+  if (whole !== undefined) return linesOfHunks(whole.hunks, 0, before.endsWith("\n") !== after.endsWith("\n"));
   const old = before.split("\n");
   const now = after.split("\n");
   const firstChange = old.findIndex((line, at) => line !== now[at]);
@@ -39,12 +39,17 @@ function lineDiff(before: string, after: string): readonly DiffLine[] {
   return [...first, ["@", `… more than ${MAX_EDITS} lines change in all`]];
 }
 
-function linesOfHunks(hunks: readonly StructuredPatchHunk[], offset: number): readonly DiffLine[] {
+function linesOfHunks(
+  hunks: readonly StructuredPatchHunk[],
+  offset: number,
+  changesLastNewline = false,
+): readonly DiffLine[] {
   return hunks.flatMap(({ lines, oldStart, newStart }): DiffLine[] => [
     ["@", `line ${offset + oldStart}, then ${offset + newStart}`],
     ...lines.flatMap((line): DiffLine[] => {
       const sign = line.charAt(0);
-      // Drop "\ No newline at end of file", which is only noise for a field value.
+      // "\ No newline at end of file" is noise, unless it is what has changed.
+      if (sign === "\\" && changesLastNewline) return [["@", "no line break at the end"]];
       return sign === "-" || sign === "+" || sign === " " ? [[sign, line.slice(1)]] : [];
     }),
   ]);

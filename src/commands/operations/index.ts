@@ -84,6 +84,7 @@ export { previewRollback, type RollbackPreview, readRollbackPreview } from "./pr
 export type * from "./reports.ts";
 export type * from "./review/report.ts";
 export { review } from "./review/review.ts";
+export { addonsToExplain, type Explained, explainAddon } from "./status/addon-causes.ts";
 export { addonOfItem, latestNotes, mayLeaveOut, statusOfAddon } from "./status/addon-status.ts";
 export { type ContextStatus, type SelectedContext, selectContexts, statusOfContexts } from "./status/contexts.ts";
 export { delivery } from "./status/delivery.ts";

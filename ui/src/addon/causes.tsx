@@ -1,6 +1,7 @@
 import type { JSX } from "preact";
 import type { Cause } from "../../../src/commands/dashboard/api/addon-types.ts";
 import { block, oneLine, readable } from "../format.ts";
+import { useIsCurrent } from "../parts/currency.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Place } from "../parts/place.tsx";
 import type { Tone } from "../parts/status.tsx";
@@ -17,7 +18,8 @@ export function Causes({
   readonly causes: readonly Cause[];
   readonly tone: Tone;
 }): JSX.Element | null {
-  if (causes.length === 0) return null;
+  // A cause may have ended meanwhile, and its text may have a time that is left.
+  if (!useIsCurrent() || causes.length === 0) return null;
   return (
     <section class={`causes tone-${tone}`} aria-label="Cause and remedy">
       {causes.map((cause) => (
@@ -29,7 +31,7 @@ export function Causes({
 
 function OneCause({ cause, tone }: { readonly cause: Cause; readonly tone: Tone }): JSX.Element {
   const { dialog } = useStore();
-  const { title, detail, file, line, since, remedy, commands = [], action, awaited, key } = cause;
+  const { title, detail, file, line, since, remedy, commands, action, awaited, key } = cause;
   return (
     <div class="cause">
       <h2>
@@ -53,11 +55,7 @@ function OneCause({ cause, tone }: { readonly cause: Cause; readonly tone: Tone 
           See why: <AddonLinks names={awaited} />
         </p>
       )}
-      {commands.map(({ purpose, command }) => (
-        <p key={command} class="cause-command">
-          <span class="muted">{purpose}:</span> <code>{oneLine(command, 2000)}</code>
-        </p>
-      ))}
+      <Commands commands={commands} />
       {action !== undefined && (
         <button
           type="button"
@@ -68,5 +66,18 @@ function OneCause({ cause, tone }: { readonly cause: Cause; readonly tone: Tone 
         </button>
       )}
     </div>
+  );
+}
+
+/** The commands that lead on, each with its purpose. */
+export function Commands({ commands = [] }: { readonly commands: Cause["commands"] }): JSX.Element {
+  return (
+    <>
+      {commands.map(({ purpose, command }) => (
+        <p key={command} class="cause-command">
+          <span class="muted">{purpose}:</span> <code>{oneLine(command, 2000)}</code>
+        </p>
+      ))}
+    </>
   );
 }

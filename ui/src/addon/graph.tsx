@@ -1,6 +1,5 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { appearanceOfAddon } from "../../../src/base/appearance/index.ts";
 import type { AddonDetail } from "../../../src/commands/dashboard/api/addon-types.ts";
 import { oneLine } from "../format.ts";
 import { useIsCurrent } from "../parts/currency.tsx";
@@ -65,9 +64,9 @@ function arrow(from: Placed, to: Placed): string {
 }
 
 function Node({ node, isCurrent }: { readonly node: Placed; readonly isCurrent: boolean }): JSX.Element {
-  const { name, status, after, column, row } = node;
+  const { name, look = ABSENT, after, column, row } = node;
   const isKnown = useIsCurrent();
-  const { tone, label } = isKnown ? (status === undefined ? ABSENT : appearanceOfAddon(status)) : UNKNOWN;
+  const { tone, label } = isKnown ? look : UNKNOWN;
   const x = column * STEP_X;
   const y = row * STEP_Y;
   const description = `${name}: ${label}${after.length === 0 ? "" : `, after ${after.join(", ")}`}`;

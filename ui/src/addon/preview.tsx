@@ -6,9 +6,11 @@ import { Panel } from "../parts/panel.tsx";
 import { Path } from "../parts/path.tsx";
 import { Place } from "../parts/place.tsx";
 import { Scroller } from "../parts/scroller.tsx";
+import { Label } from "../parts/status.tsx";
 
-/** The merged Helm values of an add-on's chart, and where each value was set. */
-export function ChartValues({ addon: { values, leftOut } }: { readonly addon: AddonDetail }): JSX.Element | null {
+/** The merged Helm values of an add-on's active version, and where each value was set. */
+export function ChartValues({ addon }: { readonly addon: AddonDetail }): JSX.Element | null {
+  const { values, areValuesPending, leftOut } = addon;
   if (values === undefined) return null;
   if (values.length === 0)
     return (
@@ -21,7 +23,13 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
       title="Values"
       aside={leftOut?.values ? `${count(leftOut.values, "more value")} in keelson values` : undefined}
     >
-      {values.some(({ value }) => value.includes("***")) && (
+      {areValuesPending && (
+        <p class="pad">
+          These are the values of the files, which are not active. This instance has not read the files of an active
+          version.
+        </p>
+      )}
+      {values.some(({ value }) => value?.includes("***")) && (
         <p class="pad muted">
           A chart can turn any value into a secret. So this page shows only booleans, small numbers, and the texts that
           the add-on's objects show too. To see more, run <code>keelson values</code> with the files.
@@ -37,13 +45,14 @@ export function ChartValues({ addon: { values, leftOut } }: { readonly addon: Ad
             </tr>
           </thead>
           <tbody>
-            {values.map(({ path, value, source }) => (
+            {values.map(({ path, value, source, change }) => (
               <tr key={path}>
                 <th scope="row">
                   <Path path={path} />
                 </th>
                 <td>
-                  <code class="value">{block(value, 600)}</code>
+                  {value !== undefined && <code class="value">{block(value, 600)}</code>}{" "}
+                  {change !== undefined && <Label look={{ tone: "busy", label: `${change} in the files` }} small />}
                 </td>
                 <td>
                   <Place file={source} />

@@ -5,9 +5,9 @@ import type {
   ActionResult,
   Me,
 } from "../../../src/commands/dashboard/api/action-types.ts";
-import type { Addon, AddonDetail } from "../../../src/commands/dashboard/api/addon-types.ts";
+import type { Addon, AddonDetail, ObjectPage } from "../../../src/commands/dashboard/api/addon-types.ts";
 import type { RevisionDiff, Revisions } from "../../../src/commands/dashboard/api/history-types.ts";
-import type { ObjectDetail, ObjectRowView } from "../../../src/commands/dashboard/api/object-types.ts";
+import type { ObjectRowView } from "../../../src/commands/dashboard/api/object-types.ts";
 import type { Overview } from "../../../src/commands/dashboard/api/overview-types.ts";
 import type { KeptPods, WorkloadPods } from "../../../src/commands/dashboard/api/pod-types.ts";
 import type { SriovStatusReport } from "../../../src/sriov/controllers/policies/index.ts";
@@ -57,7 +57,7 @@ export class Api {
   objects(): Promise<readonly ObjectRowView[]> {
     return this.#get("/objects");
   }
-  object(key: string): Promise<ObjectDetail> {
+  object(key: string): Promise<ObjectPage> {
     return this.#get("/object", { key });
   }
   /** A workload's Pods, and why they are not running. Requires a token. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { ObjectRowView } from "../../../src/commands/dashboard/api/object-types.ts";
-import { choicesOf, type Filter, filterRows, kindKey } from "./filter.ts";
+import { bestMatch, choicesOf, type Filter, filterRows, kindKey } from "./filter.ts";
 
 const all: Filter = { text: "", kind: "", namespace: "", state: "", file: "" };
 
@@ -64,4 +64,10 @@ describe("choicesOf", () => {
       "Deployment.apps",
     ]);
   });
+});
+
+it("prefers the object whose name is the text", () => {
+  const rows = [{ name: "web-conf" }, { name: "web" }] as never;
+
+  expect(["web ", "we"].map((text) => bestMatch(rows, text)?.name)).toEqual(["web", "web-conf"]);
 });

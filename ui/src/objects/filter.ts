@@ -38,6 +38,12 @@ export function filterRows(rows: Iterable<ObjectRowView>, filter: Filter): reado
   return found.sort(compareRows);
 }
 
+/** The first row whose name is the text, or else the first row. */
+export function bestMatch(rows: readonly ObjectRowView[], text: string): ObjectRowView | undefined {
+  const wanted = text.trim().toLowerCase();
+  return rows.find(({ name }) => name.toLowerCase() === wanted) ?? rows[0];
+}
+
 function passes(row: ObjectRowView, filter: Filter, words: readonly string[]): boolean {
   if (filter.kind !== "" && kindKey(row) !== filter.kind) return false;
   if (filter.namespace !== "" && row.namespace !== filter.namespace) return false;

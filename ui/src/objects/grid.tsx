@@ -6,6 +6,7 @@ import { kindOf, oneLine, readable } from "../format.ts";
 import { Currency } from "../parts/currency.tsx";
 import { READINESS, STATES, Status } from "../parts/status.tsx";
 import { hrefOf } from "../router.ts";
+import { useStore } from "../store.ts";
 import { listWindow, rowAfterKey, scrollToRow } from "./window.ts";
 
 /** The id of the grid's element. */
@@ -56,10 +57,20 @@ export function ObjectGrid({ rows }: { readonly rows: readonly ObjectRowView[] }
     select(at);
     if (document.activeElement === scroller.current) reveal(at);
   }, [at, viewport.value]);
+  const { openedObject } = useStore();
+  // After Back, the user goes on from the object that was open.
+  useEffect(() => {
+    const index = rows.findIndex(({ key }) => key === openedObject.peek());
+    openedObject.value = undefined;
+    if (index < 0) return;
+    scroller.current?.focus({ preventScroll: true });
+    select(index);
+  }, []);
   const onKeyDown = (event: KeyboardEvent): void => {
     if (event.altKey || event.ctrlKey || event.metaKey) return;
     const row = rows[at];
     if (event.key === "Enter" && row !== undefined) {
+      openedObject.value = row.key;
       location.hash = hrefOf("object", { key: row.key });
       return;
     }
@@ -123,6 +134,7 @@ function GridRow(props: {
   readonly isActive: boolean;
 }): JSX.Element {
   const { row, index, isActive } = props;
+  const { openedObject } = useStore();
   const note = row.unwatched ?? row.message;
   return (
     <div
@@ -142,7 +154,7 @@ function GridRow(props: {
         {oneLine(row.namespace, 80)}
       </span>
       <span role="gridcell" class="cell-name">
-        <a href={hrefOf("object", { key: row.key })} tabIndex={-1}>
+        <a href={hrefOf("object", { key: row.key })} tabIndex={-1} onClick={() => (openedObject.value = row.key)}>
           {oneLine(row.name, 260)}
         </a>
         {note !== undefined && <small>{oneLine(readable(note), 160)}</small>}

@@ -2,13 +2,14 @@ import type { JSX } from "preact";
 import { appearanceOfAddon } from "../../../src/base/appearance/index.ts";
 import type { ProblemView } from "../../../src/commands/dashboard/api/addon-types.ts";
 import type { AddonsSummary, AttentionRow, Overview } from "../../../src/commands/dashboard/api/overview-types.ts";
+import { Commands } from "../addon/causes.tsx";
 import { AddonLink } from "../addon/link.tsx";
 import { versionOf } from "../addon/words.ts";
 import { causeIn } from "../api/loaded.ts";
 import { useLoaded } from "../api/use-loaded.ts";
-import { kindOf, nameOf, oneLine, readable } from "../format.ts";
+import { count, kindOf, nameOf, oneLine, readable } from "../format.ts";
 import { SriovProblems, useSriovAttention } from "../pages/sriov.tsx";
-import { useIsCurrent } from "../parts/currency.tsx";
+import { IfCurrent, useIsCurrent } from "../parts/currency.tsx";
 import { Empty, Panel } from "../parts/panel.tsx";
 import { Place } from "../parts/place.tsx";
 import { type Appearance, appearanceOfRow, Status } from "../parts/status.tsx";
@@ -27,11 +28,19 @@ const SHOWN = 100;
 
 /** Everything that needs attention, each with the reason and the place where it is declared. */
 export function Problems({ overview }: { readonly overview: Overview }): JSX.Element {
-  const { attention, held, addons, asDeclared, healthy, pauses } = overview;
+  const { held, addons, asDeclared, healthy, pauses } = overview;
   const isCurrent = useIsCurrent();
   const sriov = useSriovAttention();
   const troubled = addons?.troubled ?? [];
-  const asked = new Set(attention.filter(asksForCause).slice(0, ASKED));
+  const asked = new Set(
+    overview.attention
+      .filter(asksForCause)
+      .slice(0, ASKED)
+      .map(({ key }) => key),
+  );
+  // An object whose cause is shown with its add-on is not listed again.
+  const attention = overview.attention.filter(({ key }) => !troubled.some(({ cause }) => cause.key === key));
+  const more = addons?.moreTroubled ?? 0;
   const problems = overview.problems.filter(({ addon }) => !troubled.some(({ status }) => status.name === addon));
   const isEmpty = troubled.length + attention.length + problems.length + (sriov?.length ?? 0) === 0;
   const isCertain = isCurrent && overview.unwatched === undefined && sriov !== undefined;
@@ -44,17 +53,29 @@ export function Problems({ overview }: { readonly overview: Overview }): JSX.Ele
           </Empty>
         </Panel>
       )}
+      {isEmpty && isCertain && !(asDeclared && healthy) && held.objects.length + pauses.length === 0 && (
+        <Panel title="Needs attention">
+          <Empty title="Nothing has failed" icon="busy">
+            Keelson has not finished yet. <a href={hrefOf("addons")}>Add-ons</a> shows how far each one is.
+          </Empty>
+        </Panel>
+      )}
       {!isEmpty && (
         <Panel title="Needs attention">
           <ul class="rows">
             {troubled.map((each) => (
-              <AddonProblem key={each.status.name} {...each} />
+              <AddonProblem key={each.status.name} {...each} isAsked={asked.has(each.cause.key ?? "")} />
             ))}
+            {more > 0 && (
+              <li class="pad">
+                and <a href={hrefOf("addons")}>{count(more, "more add-on")}</a>
+              </li>
+            )}
             {problems.slice(0, SHOWN).map((problem) => (
               <FileProblem key={`${problem.file}:${problem.line}:${problem.message}`} problem={problem} />
             ))}
             {attention.map((row) => (
-              <ObjectProblem key={row.key} row={row} isAsked={asked.has(row)} />
+              <ObjectProblem key={row.key} row={row} isAsked={asked.has(row.key)} />
             ))}
             <SriovProblems problems={sriov?.slice(0, SHOWN) ?? []} />
           </ul>
@@ -65,21 +86,34 @@ export function Problems({ overview }: { readonly overview: Overview }): JSX.Ele
   );
 }
 
-function AddonProblem({ status, cause }: AddonsSummary["troubled"][number]): JSX.Element {
+function AddonProblem({
+  status,
+  cause,
+  isAsked,
+}: AddonsSummary["troubled"][number] & { readonly isAsked: boolean }): JSX.Element {
+  const { title, detail, key, file, line, remedy, commands } = cause;
   const look = appearanceOfAddon(status);
   const version = versionOf(status);
-  const hasLastGood = cause.kind === "error" && status.kind === "package" && status.objects > 0;
-  const running = hasLastGood
-    ? `The last good render${version && ` (${version})`} still runs`
-    : version && `${version} is ${status.incomplete ? "not fully applied" : "active"}`;
   return (
     <li class={`attention-item tone-${look.tone}`}>
       <Status look={look} small />
       <AddonLink name={status.name} class="row-name" />
-      <p class="attention-why">{oneLine(readable([cause.title, cause.detail].filter(Boolean).join(": ")), 400)}</p>
+      <IfCurrent>
+        <p class="attention-why">
+          {key === undefined ? oneLine(title, 400) : <a href={hrefOf("object", { key })}>{oneLine(title, 400)}</a>}
+          {detail !== "" && `: ${oneLine(readable(detail), 400)}`}
+        </p>
+        {isAsked && key !== undefined && <Cause subject={key} />}
+        {remedy !== undefined && <p class="attention-why">{oneLine(readable(remedy), 800)}</p>}
+        <Commands commands={commands} />
+      </IfCurrent>
       <p class="attention-place">
-        {cause.file !== undefined && <Place file={cause.file} line={cause.line} />}
-        {running !== "" && <span class="muted">{running}</span>}
+        {file !== undefined && <Place file={file} line={line} />}
+        {version !== "" && (
+          <span class="muted">
+            {version} is {status.incomplete ? "not fully applied" : "active"}
+          </span>
+        )}
       </p>
     </li>
   );

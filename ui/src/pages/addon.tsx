@@ -89,7 +89,7 @@ function AddonOf({ addon }: { readonly addon: AddonDetail }): JSX.Element {
           <Icon name="warn" /> <span>{oneLine(warning, 600)}</span>
         </p>
       ))}
-      {(pin !== undefined || addon.causes.some(({ kind }) => kind === "hook")) && <KeptLogs addon={addon.path} />}
+      {addon.mayHaveLogs && <KeptLogs addon={addon.path} />}
       <Versions addon={addon} />
       <PendingChanges addon={addon} />
       <HeldPrunes held={addon.held} />
@@ -113,27 +113,9 @@ const SOURCES: Readonly<Record<SourceView["kind"], string>> = {
   file: "Manifest file",
 };
 
-/** Maps an add-on's `stage` to a text that explains why the version in the source is not active yet. */
-const PENDING: Readonly<Record<string, string>> = {
-  "control-error": "waits for a valid control entry",
-  pinned: "waits for a resume",
-  lagging: "this node's files are older",
-  failed: "failed",
-  "rolled-back": "not active since the rollback",
-  "taking-over": "waits for the take-over",
-  waiting: "waits for a dependency",
-  paused: "waits for the end of the pause",
-  rendering: "is being rendered",
-  hooks: "waits for its hooks",
-};
-
 function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
-  const { status, source, hooks } = addon;
-  const { stage = "current", revision, nextChart, nextVersion, objects } = status;
-  // If a post hook has started, the new version is already active, because post hooks run only after it is applied.
-  const isApplied = hooks.some(({ event, state }) => event.startsWith("post-") && state !== "idle");
-  const ofStage = isApplied && nextChart === undefined && revision === undefined ? undefined : PENDING[stage];
-  const why = ofStage ?? (nextVersion && "could not be applied yet");
+  const { status, source, whyPending: why } = addon;
+  const { revision, nextChart, nextVersion, objects } = status;
   const next = nextChart ?? (objects === 0 ? status.chart : undefined);
   const paths =
     source.inputs.length === 0 ? source.path : source.inputs.map((each) => `${source.path}/${each}`).join(", ");
@@ -158,7 +140,7 @@ function Versions({ addon }: { readonly addon: AddonDetail }): JSX.Element {
             : next === undefined
               ? oneLine(nextVersion ?? "The files in the source", 160)
               : oneLine(describeChart(next), 160)}
-          {why !== undefined && <small>{why}</small>}
+          {why !== undefined && <small>{oneLine(why, 200)}</small>}
         </dd>
       </div>
       <div>

@@ -6,7 +6,7 @@ import { PauseButton } from "../addon/pause.tsx";
 import { versionOf } from "../addon/words.ts";
 import { useLoaded } from "../api/use-loaded.ts";
 import { count, oneLine, readable } from "../format.ts";
-import { Currency, IfCurrent } from "../parts/currency.tsx";
+import { Currency, IfCurrent, useIsCurrent } from "../parts/currency.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Empty, Ready } from "../parts/panel.tsx";
 import { Status } from "../parts/status.tsx";
@@ -94,10 +94,13 @@ function AddonRow({ addon }: { readonly addon: Addon }): JSX.Element {
     warnings: [warning] = [],
   } = addon;
   const look = appearanceOfAddon(status);
+  const isCurrent = useIsCurrent();
   const note =
-    cause === undefined ? (addon.unwatched ?? warning) : [cause.title, cause.detail].filter(Boolean).join(": ");
+    cause === undefined || !isCurrent
+      ? (addon.unwatched ?? warning)
+      : [cause.title, cause.detail].filter(Boolean).join(": ");
   return (
-    <li class={`addon-row tone-${look.tone}${look.tone === "good" ? "" : " is-troubled"}`}>
+    <li class={`addon-row tone-${look.tone}${look.tone === "good" && cause === undefined ? "" : " is-troubled"}`}>
       <AddonLink name={path} class="row-name" />
       <span>{versionOf(status)}</span>
       <Status look={look} small />

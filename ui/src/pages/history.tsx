@@ -12,6 +12,7 @@ import { count, fullTime, kindOf, nameOf, oneLine, readable } from "../format.ts
 import { Artifact } from "../parts/artifact.tsx";
 import { Changes } from "../parts/changes.tsx";
 import { HoldBanners } from "../parts/hold-banner.tsx";
+import { Icon } from "../parts/icon.tsx";
 import { Empty, Panel, Ready } from "../parts/panel.tsx";
 import { Label, Status, type Tone } from "../parts/status.tsx";
 import { Ago } from "../parts/time.tsx";
@@ -76,7 +77,14 @@ function useAddon(): string {
 function versionOf(overview: Loaded<Overview>): string {
   if (!("value" in overview)) return "";
   const { revision, hold, pins, phase, addons } = overview.value;
-  return JSON.stringify([revision?.revision, hold, pins, phase, addons?.groups, addons?.troubled]);
+  return JSON.stringify([
+    revision?.revision,
+    hold,
+    pins,
+    phase,
+    addons?.groups,
+    addons?.troubled.map(({ status }) => status),
+  ]);
 }
 
 function HistoryOf({ history }: { readonly history: Revisions }): JSX.Element {
@@ -118,7 +126,8 @@ function RevisionsOf({ history }: { readonly history: Revisions }): JSX.Element 
       </Empty>
     );
   }
-  const asked = Number(store.route.value.params.get("revision") ?? newest.revision);
+  const named = store.route.value.params.get("revision");
+  const asked = Number(named ?? newest.revision);
   const chosen = revisions.find(({ revision }) => revision === asked) ?? newest;
   // The rollback button returns to the selected revision. If the active revision is selected, the button uses the daemon's
   // default rollback target instead.
@@ -139,6 +148,12 @@ function RevisionsOf({ history }: { readonly history: Revisions }): JSX.Element 
         </ol>
       </div>
       <div class="column">
+        {chosen.revision !== asked && (
+          <p class="note tone-warn" role="status">
+            <Icon name="warn" />{" "}
+            <span>Revision {oneLine(named ?? "", 20)} is not in this list, so the newest one is shown.</span>
+          </p>
+        )}
         <RevisionPanel revision={chosen} before={before} back={back} />
       </div>
     </div>

@@ -1,5 +1,7 @@
 import type { JSX } from "preact";
+import type { ObjectPage as PageOfObject } from "../../../src/commands/dashboard/api/addon-types.ts";
 import type { FieldView, ManifestView, ObjectDetail } from "../../../src/commands/dashboard/api/object-types.ts";
+import { Causes } from "../addon/causes.tsx";
 import { AddonLink } from "../addon/link.tsx";
 import { useLoaded } from "../api/use-loaded.ts";
 import { block, count, fullTime, kindOf, oneLine, readable } from "../format.ts";
@@ -46,7 +48,7 @@ export function ObjectPage(): JSX.Element {
   );
 }
 
-function Detail({ detail }: { readonly detail: ObjectDetail }): JSX.Element {
+function Detail({ detail }: { readonly detail: PageOfObject }): JSX.Element {
   const { row, manifest, timeline } = detail;
   return (
     <>
@@ -77,6 +79,7 @@ function Detail({ detail }: { readonly detail: ObjectDetail }): JSX.Element {
         <PauseAction detail={detail} />
       </header>
       {row.message !== undefined && <p class="object-message">{oneLine(readable(row.message), 1000)}</p>}
+      <Causes causes={detail.causes} tone="warn" />
       {detail.hasPods && detail.live === "present" && <Pods subject={row.key} />}
       <div class="columns columns-wide-left">
         <div class="column">

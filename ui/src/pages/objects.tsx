@@ -2,7 +2,7 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { ObjectRowView } from "../../../src/commands/dashboard/api/object-types.ts";
 import { count, oneLine } from "../format.ts";
-import { choicesOf, type Filter, filterRows, kindKey } from "../objects/filter.ts";
+import { bestMatch, choicesOf, type Filter, filterRows, kindKey } from "../objects/filter.ts";
 import { GRID_ID, ObjectGrid } from "../objects/grid.tsx";
 import { Icon } from "../parts/icon.tsx";
 import { Empty, Ready } from "../parts/panel.tsx";
@@ -85,7 +85,7 @@ function Filters(props: {
   );
   return (
     <search class="filters">
-      <SearchBox text={filter.text} first={props.found[0]} onText={(text) => set({ text })} />
+      <SearchBox text={filter.text} first={bestMatch(props.found, filter.text)} onText={(text) => set({ text })} />
       <Choice label="Kind" any="Any kind" value={filter.kind} choices={kinds} onChoice={(kind) => set({ kind })} />
       <Choice
         label="Namespace"
@@ -122,7 +122,7 @@ function Filters(props: {
   );
 }
 
-/** The search box. Pressing `/` anywhere on the page focuses it. Down moves to the list, and Enter opens its first object. */
+/** The search box. Pressing `/` anywhere on the page focuses it. Down moves to the list, and Enter opens the best match. */
 function SearchBox(props: {
   readonly text: string;
   readonly first: ObjectRowView | undefined;

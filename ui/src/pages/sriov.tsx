@@ -107,7 +107,7 @@ function rankOf({ sync, note, problem, vfsAsked, vfsThere }: SriovNodeStatus): n
 
 function lookOf(node: SriovNodeStatus): Appearance {
   if (node.problem !== undefined) return PROBLEMS[node.problem];
-  if (node.isDraining === true) return { tone: "busy", label: "Draining" };
+  if (node.isDraining === true) return { tone: node.note === "" ? "busy" : "warn", label: "Draining" };
   if (node.note !== "") return { tone: "warn", label: "Waiting" };
   if (rankOf(node) === 2) return { tone: "good", label: "In sync" };
   return { tone: "busy", label: node.sync === "" ? "No status" : "In progress" };
@@ -116,7 +116,7 @@ function lookOf(node: SriovNodeStatus): Appearance {
 function Nodes({ nodes }: { readonly nodes: readonly SriovNodeStatus[] }): JSX.Element {
   return (
     <Scroller>
-      <table class="sheet">
+      <table class="sheet sheet-stacked">
         <thead>
           <tr>
             <th scope="col">Node</th>
@@ -135,7 +135,9 @@ function Nodes({ nodes }: { readonly nodes: readonly SriovNodeStatus[] }): JSX.E
               <td>
                 <IfCurrent>
                   {node.vfsThere.toLocaleString("en")}{" "}
-                  <span class="muted">of {node.vfsAsked.toLocaleString("en")}</span>
+                  <span class="muted">
+                    {node.vfsThere > node.vfsAsked ? "to be reduced to" : "of"} {node.vfsAsked.toLocaleString("en")}
+                  </span>
                 </IfCurrent>
               </td>
               <td class={node.note === "" ? undefined : "sheet-text"}>{oneLine(readable(node.note), 1500)}</td>

@@ -11,6 +11,8 @@ export interface SharedCause {
   /** The affected objects or add-ons. */
   readonly subjects: readonly string[];
   readonly awaited: readonly string[];
+  /** One of the add-ons. */
+  readonly example: string;
 }
 
 /** Print a cause only once if at least this many add-ons share it. With fewer add-ons, separate blocks are shorter. */
@@ -41,7 +43,15 @@ function sharedCause(group: readonly Cause[]): readonly SharedCause[] {
   const isSame = group.every((cause) => withoutPod(cause) === withoutPod(first));
   const text = isSame ? withoutPod(first) : `For example, ${subjectOf(first)}: ${first.detail}`;
   const subjects = [...new Set(group.map(subjectOf))];
-  return [{ title: `${addons.size} add-ons: ${first.state}`, text, subjects, awaited: first.awaited ?? [] }];
+  return [
+    {
+      title: `${addons.size} add-ons: ${first.state}`,
+      text,
+      subjects,
+      awaited: first.awaited ?? [],
+      example: first.addon ?? "",
+    },
+  ];
 }
 
 function subjectOf({ object, addon = "" }: Cause): string {

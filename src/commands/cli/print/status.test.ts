@@ -161,7 +161,7 @@ describe("the status of 25 add-ons", () => {
   });
 
   it.each([
-    ["ingress", "ingress 4.1.0 is still active", "evaluating replicas", "keelson plan DIR ingress"],
+    ["ingress", "ingress 4.1.0 is still active", "evaluating replicas", "keelson plan . ingress"],
     ["certs", "certs 1.0.0 is still active, not 2.0.0", "hook Job migrate failed", "keelson retry certs"],
     ["external", "waiting", "waited 3m20s for certs: certs has an error", "keelson status certs"],
     ["dns", "revision 3 is active", "Deployment dns is not ready", "keelson resume dns"],
@@ -199,7 +199,7 @@ describe("the status of 25 add-ons", () => {
   it("suggests commands for an object that the API server rejects", () => {
     const objects = [{ addon: "a0", object: refOf("a"), state: "failed", message: "Invalid: spec.replicas" }];
 
-    expect(blockOf(printed({ objects }), "a0")).toMatch(/keelson plan DIR a0\n.*keelson retry a0/);
+    expect(blockOf(printed({ objects }), "a0")).toMatch(/keelson plan \. a0\n.*keelson retry a0/);
   });
 
   it("cuts a long list of causes, and points to the rest", () => {

@@ -8,6 +8,7 @@ import {
   describeItems,
   type HeldItem,
   type NextCommand,
+  purposeOf,
   readerOf,
   type StatusReport,
   type StatusView,
@@ -17,7 +18,7 @@ import { appearanceOfAddon, formatAge } from "../../../base/appearance/index.ts"
 import { escapeControls } from "../../../base/log/index.ts";
 import { reportsRbacDenial } from "../../../kubernetes/client/index.ts";
 import { abridged, describeRef } from "../../../kubernetes/object/index.ts";
-import { addonOfItem, statusOfAddon } from "../../operations/index.ts";
+import { addonOfItem, explainAddon } from "../../operations/index.ts";
 import { artifactLabel, describeArtifact } from "../artifact.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
 import { countOf, formatPlace, formatSummary, formatTable, joinSections } from "../terminal/table.ts";
@@ -54,7 +55,7 @@ interface View {
   readonly now: number;
   readonly isWhole: boolean;
   readonly columns: number;
-  readonly directory: string;
+  readonly directory: string | undefined;
   /** The causes that many add-ons share, by `groupOf`. They are printed once. */
   readonly shared: ReadonlyMap<string | undefined, SharedCause>;
 }
@@ -78,7 +79,7 @@ const SHORT = { rows: 50, addons: 10, causes: 2, lines: 7, logLines: 3, columns:
  * overall status and the state of the daemon.
  */
 export function printStatus(report: Shown, paint: Paint, options: PrintStatusOptions = {}): string {
-  const { now = Date.now(), isWhole = false, directory = "DIR" } = options;
+  const { now = Date.now(), isWhole = false, directory } = options;
   const columns = options.columns ?? (isWhole ? Number.POSITIVE_INFINITY : SHORT.columns);
   const { daemon, hold, pins = [], objects } = report;
   const addons = addonsOf(report);
@@ -118,17 +119,17 @@ function more(count: number, one: string, many = `${one}s`): string {
   return count === 0 ? "" : `${countOf(count, `more ${one}`, `more ${many}`)}: keelson status --all\n`;
 }
 
-function printShared({ title, text, subjects, awaited }: SharedCause, view: View): string {
+function printShared({ title, text, subjects, awaited, example }: SharedCause, view: View): string {
   const why = awaited.map((name): NextStep => ["To see why", `keelson status ${shellQuote(name)}`]);
-  const steps: NextStep[] = [...why, ["For one add-on", "keelson status ADDON"]];
+  const steps: NextStep[] = [...why, ["For one add-on", `keelson status ${shellQuote(example)}`]];
   const details: NextStep = ["For details", "keelson status --all"];
   const causes = [[text], [subjects.join(", ")]];
   return `${view.paint.strong(escapeControls(title))}\n${printCauses(causes, { steps, details }, view)}`;
 }
 
 /** The causes for one block of the output. Skipped objects have a section of their own, and so do shared causes. */
-function causesIn(part: StatusReport, { now, shared }: View): readonly Cause[] {
-  return causesOf(part, { now }).filter((cause) => cause.kind !== "skipped" && !shared.has(groupOf(cause)));
+function causesIn(causes: readonly Cause[], { shared }: View): readonly Cause[] {
+  return causes.filter((cause) => cause.kind !== "skipped" && !shared.has(groupOf(cause)));
 }
 
 /** One list of texts for each kind of cause. The whole status ends with the list of all that is held. */
@@ -141,7 +142,7 @@ function textsOf(causes: readonly Cause[], { isWhole }: View): readonly (readonl
 function stepsOf(next: readonly NextCommand[], report: StatusReport, view: View): readonly NextStep[] {
   const reader = readerOf(report, view.directory);
   const shown = next.filter(({ args }) => args[0] !== "prune" || !view.isWhole);
-  const purposes = new Map(shown.map((command) => [commandLine(command, reader), command.purpose]));
+  const purposes = new Map(shown.map((command) => [commandLine(command, reader), purposeOf(command, reader)]));
   return [...purposes].map(([command, purpose]) => [purpose, command]);
 }
 
@@ -156,10 +157,9 @@ function describeFailedPods({ failedPods = [] }: AddonStatus, isWhole: boolean):
 /** Prints an add-on's details. Empty if its table row already shows everything. */
 function printAddon(addon: AddonStatus, report: StatusReport, view: View): string {
   const { paint, isWhole } = view;
-  const part = statusOfAddon(report, addon.name);
-  const own = { ...part, problems: part.problems.filter((problem) => addonOfItem(problem) === addon.name) };
+  const { own, causes: all } = explainAddon(report, addon.name, view);
   const { pauses = [] } = own;
-  const found = causesIn(own, view);
+  const found = causesIn(all, view);
   const failedPods = describeFailedPods(addon, isWhole);
   // A failed hook's message suggests `keelson status ADDON` for the log. Remove that hint if the log is printed here.
   const hint = isWhole && failedPods.length > 0 ? `; for its log, see keelson status ${addon.name}` : "";
@@ -209,7 +209,7 @@ function printSetCauses(report: StatusReport, names: ReadonlySet<string>, view: 
       findings: held.findings ?? [],
     },
   };
-  const found = causesIn(rest, view);
+  const found = causesIn(causesOf(rest, view), view);
   const causes = [
     hold === undefined ? [] : [describeHold(hold, view.now)],
     suspended === undefined

@@ -1,13 +1,13 @@
 // Response types of the routes `addons` and `addon`. Shared with `ui/`.
 
 import type { AddonDetails, AddonStatus, Cause as CauseReport, ProblemReport } from "../../../addons/index.ts";
-import type { ObjectState, ReadinessView } from "../../../base/appearance/index.ts";
+import type { Appearance, ObjectState, ReadinessView } from "../../../base/appearance/index.ts";
 import type { ObjectRef } from "../../../kubernetes/object/index.ts";
 import type { ActionRequest } from "./action-types.ts";
 import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView } from "./history-types.ts";
-import type { FieldChangeView, ObjectRowView, OverriddenView } from "./object-types.ts";
+import type { FieldChangeView, ObjectDetail, ObjectRowView, OverriddenView } from "./object-types.ts";
 
 /**
  * An add-on: a top-level file, a top-level folder, or a package (a folder with a `keelson.yaml`). The inherited field
@@ -46,6 +46,8 @@ export interface AddonDetail extends Addon {
   readonly source: SourceView;
   /** The pin that keeps this add-on at a revision after a rollback: the add-on's own pin, or else a pin on all add-ons. */
   readonly pin?: PinView;
+  /** Whether Keelson may have kept the logs of its failed Pods. */
+  readonly mayHaveLogs: boolean;
   /** The add-on's objects, at most 500. Objects that need attention come first. */
   readonly rows: readonly (ObjectRowView & { readonly hasPods: boolean })[];
   /** The Helm hooks from the add-on's newest render, in execution order. */
@@ -56,8 +58,12 @@ export interface AddonDetail extends Addon {
     readonly line: number;
     readonly paths: readonly string[];
   }[];
-  /** The chart values that the source sets, with secrets masked; at most 500. Absent if the add-on has no chart. */
-  readonly values?: readonly { readonly path: string; readonly value: string; readonly source: string }[];
+  /** Why the version in the source is not active. Absent if it is. */
+  readonly whyPending?: string;
+  /** The chart values of the active version, with secrets masked; at most 500. Absent if the add-on has no chart. */
+  readonly values?: readonly ValueView[];
+  /** This instance has never read the files of the active version, so `values` are those of the source. */
+  readonly areValuesPending?: true;
   /** The changes in a version that is rendered but not applied yet; at most 100 objects with 50 fields each. */
   readonly pending?: readonly PendingView[];
   /** The number of entries omitted from `values` and `pending` because of their size limits. */
@@ -68,6 +74,22 @@ export interface AddonDetail extends Addon {
   readonly graph: readonly DependencyNode[];
   /** The add-on's prunes that wait for a confirmation. Confirming this list deletes no objects of other add-ons. */
   readonly held: HeldList;
+}
+
+/** The page of one object. */
+export interface ObjectPage extends ObjectDetail {
+  /** Those of its add-on's causes that are about this object. */
+  readonly causes: readonly Cause[];
+}
+
+/** One value that a package gives to its chart. */
+export interface ValueView {
+  readonly path: string;
+  /** Absent if only the files have this key. */
+  readonly value?: string;
+  readonly source: string;
+  /** What the files do to this key. */
+  readonly change?: "added" | "changed" | "removed";
 }
 
 /** How one object changes in a version that is not applied yet. */
@@ -103,12 +125,12 @@ export interface HookView extends ObjectRef, Pick<AddonDetails["hooks"][number],
 export interface DependencyNode {
   readonly name: string;
   /** Absent if no add-on has this name. */
-  readonly status?: Pick<AddonStatus, "state" | "stage" | "held">;
+  readonly look?: Appearance;
   readonly after: readonly string[];
 }
 
 /** One reason why an add-on is not in sync and ready. */
-export type CauseText = Pick<CauseReport, "kind" | "title" | "detail" | "file" | "line" | "since">;
+type CauseText = Pick<CauseReport, "kind" | "title" | "detail" | "file" | "line" | "since">;
 
 /** The status of one source file, or of a group of files. */
 export interface AddonFile {

@@ -1,6 +1,6 @@
 import type { AddonStatus } from "../../../addons/index.ts";
 import type { Appearance, PhaseView } from "../../../base/appearance/index.ts";
-import type { CauseText, ProblemView } from "./addon-types.ts";
+import type { Cause, ProblemView } from "./addon-types.ts";
 import type { PauseView, PinView } from "./control-types.ts";
 import type { HeldList } from "./held-types.ts";
 import type { ArtifactView, RevisionView } from "./history-types.ts";
@@ -100,13 +100,12 @@ export interface AddonsSummary {
   readonly count: number;
   /** The number of add-ons that are in sync and ready. */
   readonly ready: number;
-  /** Add-ons grouped by state, failures first. Omits add-ons that are ready and run the version in the source. */
+  /** The add-ons that have a cause or are not ready, grouped by state, failures first. */
   readonly groups: readonly AddonGroup[];
-  /**
-   * Up to 30 add-ons that have a problem. Omits an add-on if its main problem is a single object, because
-   * {@link Overview.attention} lists such objects.
-   */
-  readonly troubled: readonly { readonly status: AddonStatus; readonly cause: CauseText }[];
+  /** Up to 30 add-ons that have a cause, each with the first one. */
+  readonly troubled: readonly { readonly status: AddonStatus; readonly cause: Cause }[];
+  /** The number of further add-ons that have a cause. */
+  readonly moreTroubled: number;
 }
 
 /** The add-ons that are in one state. */

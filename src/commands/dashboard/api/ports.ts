@@ -1,8 +1,8 @@
 import type { SriovStatusReport } from "../../../sriov/controllers/policies/index.ts";
 import type { ActionPreview, ActionRequest, ActionResult } from "./action-types.ts";
-import type { Addon, AddonDetail } from "./addon-types.ts";
+import type { Addon, AddonDetail, ObjectPage } from "./addon-types.ts";
 import type { RevisionDiff, Revisions } from "./history-types.ts";
-import type { ObjectDetail, ObjectRowView, TimelineEntry } from "./object-types.ts";
+import type { ObjectRowView, TimelineEntry } from "./object-types.ts";
 import type { Overview } from "./overview-types.ts";
 import type { KeptPods, WorkloadPods } from "./pod-types.ts";
 
@@ -34,7 +34,7 @@ export interface DashboardSource {
   /** All objects that are known; the order does not matter. */
   rows(): readonly ObjectRowView[];
   /** Reads the live object. Rejects with `NotFound` if the key is in neither the source nor the cluster. */
-  object(key: string, signal: AbortSignal): Promise<ObjectDetail>;
+  object(key: string, signal: AbortSignal): Promise<ObjectPage>;
   /**
    * Reads the Pods of a workload or hook with the viewer's permissions. Rejects with `Forbidden` if those permissions are
    * insufficient.

@@ -1,7 +1,8 @@
 // Lays out the causes of one add-on for the dashboard: it adds the buttons, and limits the size. Pure.
 import type { AddonDetails, AddonStatus, Cause, StatusReport } from "../../../addons/index.ts";
-import { causesOf, commandLine, confirmationOf, readerOf } from "../../../addons/index.ts";
+import { commandLine, confirmationOf, purposeOf, readerOf } from "../../../addons/index.ts";
 import { refKey } from "../../../kubernetes/object/index.ts";
+import type { Explained } from "../../operations/index.ts";
 import type { Cause as CauseView } from "../api/addon-types.ts";
 import { shortText } from "./texts.ts";
 
@@ -9,30 +10,31 @@ import { shortText } from "./texts.ts";
 const MAX_CAUSES = 5;
 const MAX_DETAIL = 1_000;
 
-/** Why an add-on is not in sync and ready. `own` is the status, reduced to that add-on. */
-export function causeViews(addon: AddonStatus, own: StatusReport, hooks: AddonDetails["hooks"]): readonly CauseView[] {
+/** Why an add-on needs attention. */
+export function causeViews(
+  addon: AddonStatus,
+  { own, causes }: Explained,
+  hooks: AddonDetails["hooks"],
+): readonly CauseView[] {
   const reader = { ...readerOf(own, own.path), set: own.set };
-  const problems = own.problems.filter(({ file }) => file !== "");
   const counts = new Map<Cause["kind"], number>();
-  const causes = causesOf({ ...own, problems }, { now: Date.parse(own.updated), hooks });
   const pruned = firstConfirmed(causes, own.held);
   const canRetry = hooks.some(({ state }) => state === "failed");
-  const unadvised = causes.every(({ next }) => next.length === 0) ? causes.find(isUnready) : undefined;
+  const unadvised = causes.every(({ next }) => next.length === 0) ? causes[0] : undefined;
   return causes.flatMap((cause) => {
     const { kind, title, detail, file, line = 0, since, remedy, awaited, object, next } = cause;
     const count = counts.get(kind) ?? 0;
     counts.set(kind, count + 1);
-    // A user's pin has a banner.
-    if (count >= MAX_CAUSES || kind === "pin") return [];
+    if (count >= MAX_CAUSES) return [];
     // The page links to the awaited add-ons.
     const commands = next.filter(({ args }) => awaited === undefined || args[0] !== "status");
     if (cause === unadvised) commands.push({ purpose: "To see it in a terminal", args: ["status", addon.name] });
     const action = actionOf(cause, addon, { canRetry, prune: cause === pruned ? own.held.digest : undefined });
     return {
-      kind: kind === "reason" && addon.stage === "failed" ? "error" : kind,
+      kind,
       title,
       detail: shortText(detail, MAX_DETAIL),
-      commands: commands.map((each) => ({ purpose: each.purpose, command: commandLine(each, reader) })),
+      commands: commands.map((each) => ({ purpose: purposeOf(each, reader), command: commandLine(each, reader) })),
       ...(file !== undefined && { file, line }),
       ...(since !== undefined && { since }),
       ...(remedy !== undefined && { remedy }),
@@ -41,10 +43,6 @@ export function causeViews(addon: AddonStatus, own: StatusReport, hooks: AddonDe
       ...(action && { action }),
     };
   });
-}
-
-function isUnready({ kind }: Cause): boolean {
-  return kind === "unready";
 }
 
 /** The first cause about an object that the add-on's confirmation deletes. Its data needs another one, afterwards. */

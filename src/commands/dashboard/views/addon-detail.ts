@@ -1,10 +1,10 @@
 import type { AddonDetails, AddonStatus, AddonView, StatusReport } from "../../../addons/index.ts";
 import { addonNamed, workloadResource } from "../../../addons/index.ts";
-import { OBJECT_STATES } from "../../../base/appearance/index.ts";
+import { appearanceOfAddon, OBJECT_STATES } from "../../../base/appearance/index.ts";
 import { KeelsonError } from "../../../base/errors/index.ts";
 import { type FieldPath, formatPath, isJsonObject, type ObjectRef, refKey } from "../../../kubernetes/object/index.ts";
 import { statusOfAddon } from "../../operations/index.ts";
-import type { AddonDetail, DependencyNode, SourceView } from "../api/addon-types.ts";
+import type { Addon, AddonDetail, DependencyNode, PendingView, SourceView } from "../api/addon-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
 import { type AddonsInput, addonsOf } from "./addons.ts";
 import { holdOf } from "./control.ts";
@@ -31,8 +31,12 @@ export function addonDetailOf(view: AddonView, input: AddonsInput, name: string)
   const { descriptor, hooks, overrides, dependencies } = details(name);
   const ownRows = rows.filter((row) => row.addon === name);
   const pin = own.pins?.[0] ?? own.hold ?? own.suspended;
+  const preview = previewOf(view.details(name), found);
+  const whyPending = whyPendingOf(addon, preview.pending.length > 0);
   return {
     ...addon,
+    ...(whyPending !== undefined && { whyPending }),
+    mayHaveLogs: addon.causes.some(({ kind }) => kind === "hook" || kind === "rollback"),
     source: sourceOf(found, status, descriptor),
     ...(pin && { pin: holdOf(pin) }),
     rows: ownRows
@@ -51,7 +55,7 @@ export function addonDetailOf(view: AddonView, input: AddonsInput, name: string)
       line,
       paths: leavesOf(patch, []).slice(0, MAX_FIELDS),
     })),
-    ...previewOf(view.details(name), found),
+    ...preview,
     overridden: ownRows.flatMap((row) => overriddenIn(view, row)).slice(0, MAX_FIELDS),
     graph: graphOf(name, dependencies, status.addons ?? []),
     held: heldOf(own),
@@ -63,24 +67,35 @@ function removedAddon({ held }: StatusReport, name: string): AddonStatus | undef
   const isOwn = ({ addon }: { readonly addon?: string }): boolean => addon === name;
   if (![...held.objects, ...(held.more ?? []), ...(held.waiting ?? [])].some(isOwn)) return undefined;
   const { kind } = addonNamed(name, []);
-  const none = { objects: 0, converged: 0, ready: 0, asDeclared: false, healthy: true };
-  return { name, kind, state: "progressing", ...none };
+  const isWaiting = held.waiting?.some(isOwn) === true;
+  const none = { objects: 0, converged: 0, ready: 0, healthy: true };
+  return { name, kind, stage: "removed", state: isWaiting ? "progressing" : "ready", asDeclared: !isWaiting, ...none };
+}
+
+/** The title of the add-on's reason. A version whose objects wait or are rejected has only causes. */
+function whyPendingOf({ status, causes }: Addon, hasChanges: boolean): string | undefined {
+  const { pending, revision, nextVersion, title } = status;
+  const isPending = hasChanges || (pending ?? revision ?? nextVersion) !== undefined;
+  return isPending ? (title ?? causes[0]?.title ?? "It is being applied") : undefined;
 }
 
 function previewOf(
   details: AddonDetails,
   { stage = "current" }: AddonStatus,
-): Pick<AddonDetail, "values" | "pending" | "leftOut"> {
+): Pick<AddonDetail, "values" | "areValuesPending" | "leftOut"> & { readonly pending: readonly PendingView[] } {
   // Show no pending changes if the stage is `current` (the source's version is already active) or `lagging`. `lagging`
   // means that this node's source files are unreadable or older than the cluster's version, so Keelson will not apply them.
-  const values = details.values();
+  const { values, isActive } = details.values() ?? {};
   const pending = stage === "current" || stage === "lagging" ? [] : details.pending();
   return {
     ...(values && {
-      values: values
-        .slice(0, MAX_ROWS)
-        .map(({ path, value, source }) => ({ path: shortText(path), value: valueText(value), source })),
+      values: values.slice(0, MAX_ROWS).map(({ path, value, ...rest }) => ({
+        ...rest,
+        path: shortText(path),
+        ...(rest.change !== "added" && { value: valueText(value) }),
+      })),
     }),
+    ...(isActive === false && { areValuesPending: true }),
     pending: pending.slice(0, MAX_PENDING.objects).map(({ action, object, fields }) => ({
       action,
       object: nameOf(object),
@@ -168,8 +183,8 @@ export function graphOf(
   const names = [...new Set([...reach(afterOf), ...reach(dependentsOf)])].slice(0, MAX_NODES);
   if (names.length === 1) return [];
   return names.map((each) => {
-    const { state, stage = "current" } = statuses.find((status) => status.name === each) ?? {};
+    const status = statuses.find((addon) => addon.name === each);
     const after = afterOf(each).filter((other) => names.includes(other));
-    return { name: each, after, ...(state && { status: { state, stage } }) };
+    return { name: each, after, ...(status && { look: appearanceOfAddon(status) }) };
   });
 }

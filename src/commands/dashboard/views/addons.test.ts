@@ -203,6 +203,50 @@ describe("the overview's add-ons", () => {
   });
 });
 
+describe("a new version", () => {
+  const object = { group: "apps", kind: "Deployment", namespace: "default", name: "a" };
+
+  it.each([
+    [{ state: "progressing", stage: "waiting", versionPhase: "on-trial" }, "On trial"],
+    [{ state: "waiting", versionPhase: "rolling-out" }, "Rolling out"],
+    [{ state: "ready", versionPhase: "watched" }, "Ready, watched"],
+    [{ state: "ready", versionPhase: "watched", unproven: true }, "Ready, unproven"],
+    [{ state: "failed", stage: "waiting", versionPhase: "failed" }, "Failed"],
+  ] as const)("with %j is labelled %s", (status, label) => {
+    expect(appearanceOfAddon(status).label).toBe(label);
+  });
+
+  it.each([
+    [{ versionPhase: "rolling-out" }, "The upgrade is rolling out"],
+    [{ state: "failed" }, "The upgrade is not healthy"],
+  ] as const)("that is not ready, with %j, reads: %s", (status, title) => {
+    const upgrades = [{ addon: "dns", revision: 1, rollbackAfter: "5m", reason: "available: 0/1" }];
+
+    expect(summaryOf(inputOf({ addons: [addon("dns", status)], upgrades })).troubled).toMatchObject([
+      { cause: { title } },
+    ]);
+  });
+
+  it("that is unproven needs attention although its add-on is ready, and its neighbour does not", () => {
+    const verdicts = [
+      { addon: "dns", revision: 2, verdict: "unproven", findings: [{ kind: "template", object }] },
+    ] as const;
+
+    const { troubled } = summaryOf(inputOf({ addons: [addon("cni"), addon("dns", { unproven: true })], verdicts }));
+
+    expect(troubled).toMatchObject([{ status: { name: "dns" }, cause: { kind: "unproven" } }]);
+  });
+});
+
+it("says where to check a fix if the source is no directory", () => {
+  const problems = [{ addon: "dns", file: "dns/a.yaml", line: 3, message: "invalid YAML" }];
+  const status = { path: "oci://registry.example/addons:main", addons: [addon("dns", { state: "broken" })], problems };
+
+  expect(addonsOf(inputOf(status))[0]?.causes[0]?.commands).toEqual([
+    { purpose: "To check a fix, in your add-on directory", command: "keelson plan . dns" },
+  ]);
+});
+
 describe("the graph of an add-on", () => {
   const edges = Object.entries({ dns: ["cni"], csi: ["cni"], web: ["dns", "csi"], cni: ["typo"] }).map(
     ([name, after]) => ({ addon: name, after }),
@@ -211,7 +255,7 @@ describe("the graph of an add-on", () => {
   it("has its dependencies and dependents, also indirect and missing ones, and no others", () => {
     expect(graphOf("dns", edges, [addon("cni")])).toEqual([
       { name: "dns", after: ["cni"] },
-      { name: "cni", after: ["typo"], status: { state: "ready", stage: "current" } },
+      { name: "cni", after: ["typo"], look: { tone: "good", label: "Ready" } },
       { name: "typo", after: [] },
       { name: "web", after: ["dns"] },
     ]);

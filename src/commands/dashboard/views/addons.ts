@@ -6,7 +6,7 @@ import { byUrgency } from "../../../addons/index.ts";
 import type { ObjectState, ReadinessView } from "../../../base/appearance/index.ts";
 import { appearanceOfAddon, describeChart } from "../../../base/appearance/index.ts";
 import { compareText, describeRef } from "../../../kubernetes/object/index.ts";
-import { latestNotes, statusOfAddon } from "../../operations/index.ts";
+import { addonsToExplain, explainAddon, latestNotes } from "../../operations/index.ts";
 import type { Addon, AddonFile, Cause, ProblemView } from "../api/addon-types.ts";
 import type { PauseView } from "../api/control-types.ts";
 import type { ObjectRowView } from "../api/object-types.ts";
@@ -41,6 +41,7 @@ export function addonsOf(
 ): readonly Addon[] {
   const { status, rows } = input;
   const { pauses } = controlOf(status);
+  const causesFor = causesIn(input);
   const rowsByFile = Map.groupBy(rows, (row) => row.file);
   const rowsByAddon = Map.groupBy(rows, (row) => row.addon);
   const filesByAddon = Map.groupBy(status.files ?? [], (file) => file.addon);
@@ -68,7 +69,7 @@ export function addonsOf(
       status: addon,
       files,
       problems: files.flatMap(({ problems }) => problems),
-      causes: causesFor(addon, input),
+      causes: causesFor(addon),
       ...pauseOf(kind === "file" ? "file" : "addon", name),
       ...(kind === "file" && pauseOf("addon", name)),
       ...(message !== undefined && { message: shortText(message) }),
@@ -83,7 +84,14 @@ export function addonsOf(
 /** The summary of the add-ons on the overview page. Pure. */
 export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
   const all = sorted(input.status);
-  const notable = all.filter((addon) => !isQuiet(addon));
+  const causesFor = causesIn(input);
+  const troubled = all.flatMap((status) =>
+    causesFor(status)
+      .slice(0, 1)
+      .map((cause) => ({ status, cause })),
+  );
+  const named = new Set(troubled.map(({ status }) => status));
+  const notable = all.filter((addon) => named.has(addon) || addon.state !== "ready");
   const groups = [...Map.groupBy(notable, (addon) => appearanceOfAddon(addon).label).values()].flatMap(
     (addons): AddonGroup | [] => {
       const [first] = addons;
@@ -91,18 +99,29 @@ export function summaryOf(input: Omit<AddonsInput, "rows">): AddonsSummary {
       return first === undefined ? [] : { look: appearanceOfAddon(first), count: addons.length, names };
     },
   );
-  const troubled = notable.slice(0, MAX_WITH_PROBLEMS).flatMap((status) => {
-    const [cause] = causesFor(status, input);
-    // Skip an add-on if its main problem is a single object, because the overview lists those objects separately.
-    return cause === undefined || cause.key !== undefined || status.state === "ready" ? [] : [{ status, cause }];
-  });
-  return { count: all.length, ready: all.filter(({ state }) => state === "ready").length, groups, troubled };
+  return {
+    count: all.length,
+    ready: all.filter(({ state }) => state === "ready").length,
+    groups,
+    troubled: troubled.slice(0, MAX_WITH_PROBLEMS),
+    moreTroubled: Math.max(0, troubled.length - MAX_WITH_PROBLEMS),
+  };
 }
 
 /** The errors in files and settings, and the manifests that are skipped, with messages of bounded length. */
 export function problemsOf({ problems, objects }: StatusReport): readonly ProblemView[] {
-  const skipped = objects.flatMap(({ state, object, file = "", line = 0, message }): readonly ProblemView[] =>
-    state === "omitted" ? [{ file, line, message: `${describeRef(object)}: ${message}`, isSkipped: true }] : [],
+  const skipped = objects.flatMap(({ addon, state, object, file = "", line = 0, message }): readonly ProblemView[] =>
+    state === "omitted"
+      ? [
+          {
+            ...(addon !== undefined && { addon }),
+            file,
+            line,
+            message: `${describeRef(object)}: ${message}`,
+            isSkipped: true,
+          },
+        ]
+      : [],
   );
   return [...problems, ...skipped].map((problem) => ({ ...problem, message: shortText(problem.message) }));
 }
@@ -113,12 +132,16 @@ function sorted({ addons = [] }: StatusReport): readonly AddonStatus[] {
   return byUrgency([...addons.filter((addon) => !isCurrent(addon)), ...addons.filter(isCurrent)]);
 }
 
-function isQuiet({ state, stage = "current" }: AddonStatus): boolean {
-  return state === "ready" && stage === "current";
-}
-
-function causesFor(addon: AddonStatus, { status, details }: Omit<AddonsInput, "rows">): readonly Cause[] {
-  return isQuiet(addon) ? [] : causeViews(addon, statusOfAddon(status, addon.name), details(addon.name).hooks);
+/** Returns a function that gives the causes of each add-on of a status. Pure. */
+export function causesIn({ status, details }: Omit<AddonsInput, "rows">): (addon: AddonStatus) => readonly Cause[] {
+  const candidates = addonsToExplain(status);
+  const now = Date.parse(status.updated);
+  return (addon) => {
+    // Only the daemon knows of a failed hook, which keeps its add-on from being ready.
+    if (addon.state === "ready" && !candidates.has(addon.name)) return [];
+    const { hooks } = details(addon.name);
+    return causeViews(addon, explainAddon(status, addon.name, { now, hooks }), hooks);
+  };
 }
 
 function entryOf(

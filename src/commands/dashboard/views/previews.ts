@@ -27,13 +27,15 @@ import type { ActionRequest, PlannedStep } from "../api/action-types.ts";
 import type { PauseTargetView } from "../api/control-types.ts";
 import type { Preview } from "../api/ports.ts";
 import { isTargeted } from "./control.ts";
-import { reasonViews } from "./removal-reasons.ts";
+import { oncePerObject, reasonViews } from "./removal-reasons.ts";
 import { nameOf } from "./rows.ts";
 import { changesOf, shortText } from "./texts.ts";
 
 const MAX_STEPS = 200;
 const MAX_WARNING = 5_000;
 const MAX_DELAYED = 10;
+const NAMESPACE_CHECK =
+  "Keelson reads a Namespace right before it deletes it. If the Namespace has objects that are not listed here, it stays, and Keelson asks again.";
 const GUARDED = "The usual prune safety rules apply to these deletions.";
 
 /** The preview of an action that is not possible, with the reason. */
@@ -79,10 +81,13 @@ export function previewPrune({ engine }: Pick<AddonView, "engine">, digest: stri
     ...explanation.reasons.flatMap(({ isWarning, cause }) => (isWarning ? cause : [])),
     ...explanation.warnings,
     ...foreign,
+    ...(steps.some(({ action, object }) => action === "delete" && object.kind === "Namespace")
+      ? [NAMESPACE_CHECK]
+      : []),
     ...groups.map((group) => shortText(`Also deleted: ${describeItem(group)}.`)),
   ];
   const summary = `${counted(deleted, "object is", "objects are")} deleted from the cluster.`;
-  return { summary, steps, more: unnamed, warnings, reasons: reasonViews(explanation) };
+  return { summary, steps, more: unnamed, warnings, reasons: oncePerObject(reasonViews(explanation)) };
 }
 
 /** Builds the confirmation to store once a user has accepted the preview. `given` is the confirmed digest. Pure. */
@@ -113,7 +118,9 @@ export function withConsequences(listed: Preview, plans: Plans, status: StatusRe
 export function previewRollback(preview: RollbackPreview, addon: string | undefined): Preview {
   const { to, steps, warnings, keptCrds, skippedHooks, unplanned } = preview;
   const summary = `${addon ?? "The set"} is rolled back to revision ${to} (${differing(steps)}) and stays pinned until you resume.`;
-  return previewOfEffects(summary, steps, [
+  // A plan's reason names the file that has changed, but here the cause is the rollback.
+  const restoring = steps.map(({ reason: _, ...step }) => step);
+  return previewOfEffects(summary, restoring, [
     ...(unplanned === undefined
       ? []
       : [`No complete plan: ${unplanned}. This lists all that the stored state suggests.`]),

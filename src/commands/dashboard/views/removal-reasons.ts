@@ -24,3 +24,22 @@ export function reasonViews(
     })),
   }));
 }
+
+/** For a confirmation: each object once, below all of its reasons. */
+export function oncePerObject(reasons: readonly RemovalReasonView[]): readonly RemovalReasonView[] {
+  const entries = reasons.flatMap((reason) =>
+    reason.outcomes.flatMap((outcome) => outcome.objects.map((object) => ({ reason, outcome, object }))),
+  );
+  const merged = [...Map.groupBy(entries, ({ object }) => object.key ?? object.name).values()].flatMap((own) => {
+    const shown = own.find(({ outcome }) => outcome.outcome === "stays") ?? own[0];
+    return shown === undefined ? [] : { ...shown, cause: own.map(({ reason }) => reason.cause).join("; ") };
+  });
+  return [...Map.groupBy(merged, ({ cause }) => cause)].map(([cause, own]) => ({
+    ...own[0]?.reason,
+    isWarning: own.some(({ reason }) => reason.isWarning),
+    cause,
+    outcomes: [...Map.groupBy(own, ({ outcome }) => outcome.label).values()].flatMap((same) =>
+      same[0] === undefined ? [] : { ...same[0].outcome, objects: same.map(({ object }) => object) },
+    ),
+  }));
+}

@@ -8,14 +8,14 @@ import type { KubeClient } from "../../../kubernetes/client/index.ts";
 import type { SriovStatusReport } from "../../../sriov/controllers/policies/index.ts";
 import { readKeptFailures } from "../../operations/index.ts";
 import type { Environment } from "../../setup/index.ts";
-import type { Addon, AddonDetail } from "../api/addon-types.ts";
+import type { Addon, AddonDetail, ObjectPage } from "../api/addon-types.ts";
 import type { RevisionDiff, Revisions } from "../api/history-types.ts";
-import type { ObjectDetail, ObjectRowView } from "../api/object-types.ts";
+import type { ObjectRowView } from "../api/object-types.ts";
 import type { ClusterName, Overview } from "../api/overview-types.ts";
 import type { KeptPods, WorkloadPods } from "../api/pod-types.ts";
 import type { DashboardListener, DashboardSource, Viewer } from "../api/ports.ts";
 import { addonDetailOf, findHook } from "./addon-detail.ts";
-import { type AddonsInput, addonsOf } from "./addons.ts";
+import { type AddonsInput, addonsOf, causesIn } from "./addons.ts";
 import { type ControlView, controlOf, describePause, pauseOf } from "./control.ts";
 import { readDetail } from "./detail.ts";
 import type { DashboardHistory } from "./history.ts";
@@ -90,6 +90,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
   }
 
   onReport(report: StatusReport): void {
+    this.#ports.view()?.rememberValues();
     const phase = phaseOf(report);
     if (phase === this.#phase) return;
     this.#phase = phase;
@@ -163,7 +164,7 @@ export class DashboardData implements DashboardSource, AddonObserver {
     return view === undefined ? [] : this.#rowsOf(view);
   }
 
-  async object(key: string, signal: AbortSignal): Promise<ObjectDetail> {
+  async object(key: string, signal: AbortSignal): Promise<ObjectPage> {
     const view = this.#started();
     const row = this.rows().find((each) => each.key === key);
     if (row === undefined) throw noSuchObject(key);
@@ -176,7 +177,11 @@ export class DashboardData implements DashboardSource, AddonObserver {
       pause: desired === undefined ? undefined : pauseOf(this.#control(view), desired),
       mask: view.engine.mask,
     };
-    return readDetail(known, { client: this.#ports.client, identity: addonIdentity(view.names), signal });
+    const status = shownStatus(view);
+    const addon = status.addons?.find(({ name }) => name === row.addon);
+    const causes = addon === undefined ? [] : causesIn({ status, details: view.details })(addon);
+    const detail = await readDetail(known, { client: this.#ports.client, identity: addonIdentity(view.names), signal });
+    return { ...detail, causes: causes.filter((cause) => cause.key === key) };
   }
 
   async pods(key: string, { token, signal }: Viewer): Promise<WorkloadPods> {

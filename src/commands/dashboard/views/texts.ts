@@ -1,6 +1,7 @@
 import { changedLines } from "../../operations/index.ts";
 import type { FieldChangeView } from "../api/object-types.ts";
 
+const MASK = "***";
 const MAX_MESSAGE = 500;
 const MAX_FIELDS = 40;
 const MAX_VALUE = 400;
@@ -39,6 +40,12 @@ export function changeOf(change: {
 }
 
 function linesOf(before: string | undefined, after: string | undefined): NonNullable<FieldChangeView["lines"]> {
+  // Against a masked text, every line would look changed.
+  if (before === MASK && after !== undefined)
+    return [
+      ["-", MASK],
+      ["@", `The earlier text is not shown, so neither is what differs. The text now has ${after.length} characters.`],
+    ];
   const { lines, more } = changedLines(before, after);
   return more === 0 ? lines : [...lines, ["@", `… ${more} more lines`]];
 }

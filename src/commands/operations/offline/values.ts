@@ -30,7 +30,7 @@ export function values(settings: Settings, text: string, io: OperationIo): Promi
     const directory = { ...opened.directory, packages: parts.packages.views };
     const addon = requirePackage(text, directory);
     await loadValueMasks(parts, addon, io.signal);
-    const shown = valuesOfAddon(parts, addon, true);
+    const shown = valuesOfAddon(parts, addon);
     if (shown === undefined) throw withoutValues(addon, directory);
     return { addon, clusterName, environment: parts.reader.stored.environment, values: shown };
   });

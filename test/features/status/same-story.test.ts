@@ -1,0 +1,97 @@
+// The dashboard and the terminal say the same about an add-on, and it is true.
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, it, vi } from "vitest";
+import { chartOf, configMap, descriptor, inFolder, LACKS_PROGRAMS } from "../../../src/addons/render/packages.case.ts";
+import { appearanceOfAddon } from "../../../src/base/appearance/index.ts";
+import { cluster } from "../../../src/commands/cli/environments.case.ts";
+import type { AddonDetail } from "../../../src/commands/dashboard/api/addon-types.ts";
+import { startDashboard } from "./dashboard.case.ts";
+
+const LABELS = { "addonmanager.kubernetes.io/mode": "Reconcile" };
+
+function manifest(name: string, data: object, annotations = {}): string {
+  const metadata = { name, namespace: "default", labels: LABELS, annotations };
+  return JSON.stringify({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
+}
+
+const soon = (check: () => Promise<unknown>) => vi.waitFor(check, { timeout: 30_000, interval: 200 });
+
+describe("every view", { timeout: 120_000 }, () => {
+  it("keeps the result of a revision when a later add-on is rejected", async () => {
+    const { run, write } = await cluster({ "a.yaml": manifest("a", { v: "1" }) });
+    await run("apply DIR");
+    write({ "a.yaml": manifest("a", { v: "2" }) });
+    await run("apply DIR");
+
+    write({ "b.yaml": manifest("b", { "not a key": "1" }) });
+    await run("apply DIR");
+
+    const { revisions } = JSON.parse((await run("history -o json")).out);
+    expect(revisions).toMatchObject([{ result: "applied" }, { result: "applied" }, { result: "failed" }]);
+    expect(revisions.slice(0, 2)).toEqual(Array(2).fill(expect.not.objectContaining({ failedAddons: ["b.yaml"] })));
+  });
+
+  it("names a pause, a kept object, and only the dependency that is not ready", async () => {
+    const app = (v: string) => manifest("app", { v }, { "keelson.dev/after": "base, web" });
+    const site = await cluster({
+      "base/a.yaml": manifest("base", { v: "1" }),
+      "web/a.yaml": manifest("web", { v: "1" }),
+      "app/a.yaml": app("1"),
+      "kept.yaml": manifest("kept", { v: "1" }, { "keelson.dev/prune": "disabled" }),
+    });
+    const { run, write, client, root } = site;
+    await run("apply DIR");
+    const page = await startDashboard(site);
+    await run("pause web/");
+    await soon(async () => expect(await page<AddonDetail>("addon?name=web/")).toHaveProperty("pause"));
+
+    const drift = { body: '{"data": {"v": "drift"}}', headers: { "content-type": "application/merge-patch+json" } };
+    await client.raw("PATCH", "/api/v1/namespaces/default/configmaps/web?fieldManager=someone", drift);
+    await soon(async () => expect((await run("status")).out).toMatch(/^web\/ +- +paused/m));
+    write({ "app/a.yaml": app("2") });
+    rmSync(join(root, "kept.yaml"));
+
+    await soon(async () => {
+      const { causes, whyPending } = await page<AddonDetail>("addon?name=app/");
+      expect(causes).toMatchObject([{ kind: "dependency", awaited: ["web/"] }]);
+      expect(whyPending).toBe(causes[0]?.title);
+    });
+    await soon(async () => {
+      const { out } = await run("status");
+      expect(out).toMatch(/^Kept: +ConfigMap default\/kept/m);
+      expect(appearanceOfAddon((await page<AddonDetail>("addon?name=kept.yaml")).status).label).toBe("Removed");
+    });
+  });
+
+  it.skipIf(LACKS_PROGRAMS)(
+    "shows the values of the active version, and marks those that the files change",
+    async () => {
+      const version = (values: object) => ({
+        "web/keelson.yaml": descriptor({ chart: "chart", values }, "web", "default"),
+      });
+      const site = await cluster({
+        ...inFolder("web", chartOf(configMap("web", "{{ .Values.size }}"))),
+        ...version({ size: "small", replicas: 2, old: true }),
+      });
+      await site.run("apply DIR");
+      const page = await startDashboard(site);
+      const values = async () =>
+        (await page<AddonDetail>("addon?name=web")).values?.map(({ source: _, ...each }) => each);
+      await site.run("pause web");
+      await soon(async () => expect(await page<AddonDetail>("addon?name=web")).toHaveProperty("pause"));
+      expect((await values())?.filter(({ change }) => change)).toEqual([]);
+
+      site.write(version({ size: "large", replicas: 2, seed: "not yet public" }));
+
+      await soon(async () =>
+        expect(await values()).toEqual([
+          { path: "size", value: "small", change: "changed" },
+          { path: "replicas", value: "2" },
+          { path: "old", value: "true", change: "removed" },
+          { path: "seed", change: "added" },
+        ]),
+      );
+    },
+  );
+});
