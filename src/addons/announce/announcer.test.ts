@@ -360,11 +360,9 @@ describe("a message", () => {
 
     expect(told()).toEqual(["web failed", "web ended"]);
     expect(host.posts[0]?.body).toEqual({
-      text: "`staging`: `web` has failed (commit `aaaaaaaaaaaa`): `web has failed: the API server says: port 99999` Next: `keelson plan DIR web`",
+      text: "`staging`: `web` has failed (commit `aaaaaaaaaaaa`): `web has failed: the API server says: port 99999` Next: `keelson plan . web`",
       cluster: "staging",
-      events: [
-        { event: "failed", addon: "web", commit: A, cause: expect.any(String), command: "keelson plan DIR web" },
-      ],
+      events: [{ event: "failed", addon: "web", commit: A, cause: expect.any(String), command: "keelson plan . web" }],
     });
   });
 
