@@ -2,6 +2,7 @@
 
 import type { StatusReport } from "../../src/addons/index.ts";
 import { shortAddonName } from "../../src/addons/state/config-maps/addon.ts";
+import { disagreementsIn } from "./agreement.ts";
 import { awaitsAdoption } from "./deletions.ts";
 import { DETOUR } from "./detours.ts";
 import { describeEffect, type Effect } from "./effects.ts";
@@ -99,6 +100,12 @@ export async function checkOutcome(simulation: Simulation): Promise<void> {
   requireProgress(simulation, statuses);
   for (const addon of simulation.addons) requireOneVersion(simulation, addon);
   for (const [at, world] of simulation.worlds.entries()) simulation.deletions.checkOutcomes(world, statuses[at]);
+  for (const [at, world] of simulation.worlds.entries()) requireAgreement(simulation, world, statuses[at]);
+}
+
+function requireAgreement(simulation: Simulation, world: World, status: StatusReport | undefined): void {
+  const found = status === undefined ? [] : disagreementsIn(status);
+  simulation.require(found.length === 0, "Truth/agreement", `${world.name}: ${found.join("; ")}`);
 }
 
 /**
