@@ -119,6 +119,9 @@ if (chromium.kind === "missing") {
       await allRun("2");
       await page.goto(daemon.page(""));
       await page.getByText("No action needed").waitFor();
+      const recent = await page.getByRole("region", { name: "Recent changes" }).textContent();
+      expect(recent).toMatch(/its trial has ended.*on trial on one node/s);
+      expect(recent).not.toContain("OnDelete");
       const [newest, before] = (await daemon.get<Revisions>("/revisions")).revisions;
       const diff = JSON.stringify(await daemon.get(`/diff?from=${before?.revision}&to=${newest?.revision}`));
       expect(diff).toContain("agent:2");

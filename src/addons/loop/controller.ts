@@ -262,6 +262,7 @@ export class AddonController {
         return health.verdicts.isWatching;
       },
       versionOf: (addon) => view.state.addons.get(addon)?.source?.digest.slice(-12) ?? "",
+      isOnTrial: (key) => view.state.inventory.get(key)?.member?.stagedFrom !== undefined,
       status: () => loop.status({ isComplete: true }),
       sourceDigest: (addon) => digestOfSource(loop.parts, addon),
       secretNames: () => secretNamesOf(loop.parts),

@@ -31,6 +31,8 @@ export interface AddonView {
   readonly isWatching: boolean;
   /** Changes with an add-on's own files. */
   versionOf(addon: string): string;
+  /** Whether the object with this key has the strategy `OnDelete` for a trial. */
+  isOnTrial(key: string): boolean;
   /** Computes the status with all add-ons and files. This iterates over all objects. */
   status(): StatusReport;
   /** A digest of what the source declares for an add-on, or for all add-ons. It covers changes that are not rendered yet. */

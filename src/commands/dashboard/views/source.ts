@@ -24,7 +24,7 @@ import { readPods } from "./pods.ts";
 import { nameOf, rowsOf, shownStatus } from "./rows.ts";
 import { ServerProbe } from "./server-probe.ts";
 import { SriovReader } from "./sriov-reader.ts";
-import { entryOfChange, type NewEntry, Timeline } from "./timeline.ts";
+import { asTrial, entryOfChange, type NewEntry, Timeline } from "./timeline.ts";
 
 /** The dashboard's data sources. */
 export interface DashboardPorts {
@@ -61,6 +61,8 @@ export class DashboardData implements DashboardSource, AddonObserver {
   readonly #ports: DashboardPorts;
   readonly #timeline: Timeline = new Timeline();
   readonly #listeners: Set<DashboardListener> = new Set();
+  /** The keys of the DaemonSets whose last write has begun a trial. */
+  readonly #onTrial: Set<string> = new Set();
   readonly #sriov: SriovReader | undefined;
   readonly #probe: ServerProbe;
   #phase: PhaseView = "starting";
@@ -77,7 +79,11 @@ export class DashboardData implements DashboardSource, AddonObserver {
 
   onChange(change: Change): void {
     const entry = entryOfChange(change);
-    if (entry !== undefined) this.note(entry);
+    if (entry?.kind === "write" && this.#ports.view()?.isOnTrial(change.key)) {
+      this.#onTrial.add(change.key);
+      this.note(asTrial(entry, "begins"));
+    } else if (entry?.kind === "write" && this.#onTrial.delete(change.key)) this.note(asTrial(entry, "ends"));
+    else if (entry !== undefined) this.note(entry);
   }
 
   onStatus(): void {

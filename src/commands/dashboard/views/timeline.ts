@@ -112,6 +112,20 @@ export function entryOfChange(change: Change): NewEntry | undefined {
   };
 }
 
+/** Shows the write that begins or ends a DaemonSet's trial as that, and not as a change of its strategy. */
+export function asTrial(entry: NewEntry, trial: "begins" | "ends"): NewEntry {
+  const isMeans = ({ path, before, after }: FieldChangeView): boolean =>
+    /^spec\.updateStrategy(?:\.type)?$/.test(path) &&
+    (trial === "begins" ? after : before)?.includes("OnDelete") === true;
+  const changes = entry.changes.filter((change) => !isMeans(change));
+  if (trial === "begins") return { ...entry, changes, reason: `${entry.reason}; on trial on one node` };
+  return {
+    ...entry,
+    changes,
+    reason: changes.length === 0 ? "its trial has ended" : `${entry.reason}; its trial has ended`,
+  };
+}
+
 /** The fields that the write changed. For drift, `before` is the other client's value and `after` the restored one. */
 function changesOf({ fields }: Change): readonly FieldChangeView[] {
   return fields
