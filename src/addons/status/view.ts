@@ -35,11 +35,15 @@ export interface AddonView {
   excuseOf(workload: UnreadyReport): Promise<Excuse | undefined>;
   /** Changes with an add-on's own files. */
   versionOf(addon: string): string;
+  /** Whether the object with this key has the strategy `OnDelete` for a trial. */
+  isOnTrial(key: string): boolean;
   /** Computes the status with all add-ons and files. This iterates over all objects. */
   status(): StatusReport;
   /** A digest of what the source declares for an add-on, or for all add-ons. It covers changes that are not rendered yet. */
   sourceDigest(addon?: string): string;
   /** The names that came from secret values. A text for readers outside the cluster must not have them. */
   secretNames(): readonly SecretName[];
+  /** Keeps the chart values that the files have now, so that `details` has them after the files have changed. */
+  rememberValues(): void;
   readonly details: (addon: string) => AddonDetails;
 }
