@@ -81,9 +81,9 @@ function candidateOf(situation: Situation, key: ObjectKey, label: AddonName | un
   const known = { key, item, owner, labelled: owner ?? named(situation.state, label) };
   if (item?.removal === undefined || owner === undefined || !isUndone(situation, owner, item))
     return { ...known, isUndone: false, hasSay: () => true };
-  const isRolledBackToo = (name: AddonName): boolean =>
-    followsSetPin(situation, owner.name) ? pinOf(situation, name) !== undefined : name === owner.name;
-  return { ...known, isUndone: true, hasSay: ({ name }) => !isRolledBackToo(name) };
+  // A pinned add-on does not take the object, and may be the owner under a new name, which waits for the end of the pin.
+  const hasSay = ({ name }: Named): boolean => name !== owner.name && pinOf(situation, name) === undefined;
+  return { ...known, isUndone: true, hasSay };
 }
 
 function isUndone(situation: Situation, owner: Named, item: Item): boolean {
