@@ -70,7 +70,7 @@ export { withoutControllerValues } from "./filled/keep.ts";
 export { AUTOSCALER_KINDS } from "./filled/read-autoscalers.ts";
 export { declaredCount } from "./filled/replicas.ts";
 export { isMarkedToStay, type LiveRecord } from "./live/record.ts";
-export { serviceAddresses, takenAddress } from "./live/service-addresses.ts";
+export { requestedAddresses, serviceAddresses, takenAddress } from "./live/service-addresses.ts";
 export { describeConflict, type ManagerConflict } from "./manager-conflicts.ts";
 export { meteredListener } from "./metered-listener.ts";
 export type { EngineMetrics } from "./metric-values.ts";
@@ -94,7 +94,7 @@ export {
 } from "./prune/removed-objects.ts";
 export { isMounted, isNamedByPods, mentionsIn, ROLLOUT_KINDS } from "./prune/rollouts.ts";
 export type { RuleName } from "./prune/rule-names.ts";
-export { neededByVolumes } from "./prune/rules-needs.ts";
+export { secretTexts, withoutCertificates } from "./prune/secret-content.ts";
 export { describeUnreadable, FIX_FIRST, untilConfirmed, untilFixed, WAS_EMPTY } from "./prune/source-findings.ts";
 export type { RemovalOrder, RemovalVerdict, RemovalVerdicts } from "./prune/verdicts.ts";
 export { reportedDrift } from "./reported-drift.ts";

@@ -50,7 +50,7 @@ export const DATA_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["PersistentVolume", "Deleting a PersistentVolume may delete its data."],
 ]);
 
-const PASSWORD_WARNING = ["Secret", "Deleting a generated password may make a remaining volume unreadable."] as const;
+const PASSWORD_WARNING = ["Secret", "Deleting a Secret may lose a password or key that other data needs."] as const;
 const ORDER: readonly RemovalOutcome[] = ["confirm", "delete", "stays"];
 
 /** Converts a finding (a prune rule's reason not to delete an object) to the form that is stored in the status. */

@@ -7,7 +7,6 @@ import type { SetView } from "../situation/view.ts";
 import { Findings } from "./findings.ts";
 
 const OLD = live({ name: "old" });
-const SECRET = live({ kind: "Secret", name: "password" });
 const MEMBER = { digest: "v1:1", file: "old.yaml", role: "other" } as const;
 const SETTINGS = { mode: "Reconcile", skipsHooks: false, rollsBack: false, after: [] } as const;
 const REMOVED: Item = {
@@ -36,19 +35,12 @@ interface Given extends Partial<State> {
   readonly other?: Addon;
   readonly reason?: Reason;
   readonly afterMs?: number;
-  readonly key?: string;
   readonly invalid?: readonly string[];
 }
 
 /** The findings for `OLD`, which was removed in generation 5. */
-function findingsWith({
-  other,
-  reason = { kind: "paused" },
-  afterMs = 0,
-  key = OLD.key,
-  invalid = [],
-  ...fields
-}: Given) {
+function findingsWith({ other, reason = { kind: "paused" }, afterMs = 0, invalid = [], ...fields }: Given) {
+  const { key } = OLD;
   const addons = new Map([["old.yaml", { settings: SETTINGS, lastEdit: 5, renders: [], history: [] } as Addon]]);
   if (other !== undefined) addons.set("new.yaml", other);
   const inventory = new Map([[key, REMOVED]]);
@@ -78,7 +70,7 @@ function findingsWith({
     view: view as unknown as SetView,
     clock,
     engine: () => engine as unknown as Engine,
-    packages: () => ({ viewOf: () => undefined, errorOf: () => undefined, passwordsOf: () => new Set([SECRET.key]) }),
+    packages: () => ({ viewOf: () => undefined, errorOf: () => undefined }),
     delayedAt: () => -Infinity,
     waitOf: () => undefined,
     settlesAt: () => 0,
@@ -113,7 +105,6 @@ it.each<[string, Given, string, string]>([
     "another source",
   ],
   ["its add-on has an invalid request", { invalid: ["old.yaml"] }, "switched-off", "invalid"],
-  ["the volumes of its package need it", { key: SECRET.key }, "package-data", "generated values"],
   ["the object is in no inventory", { inventory: new Map() }, "not-confirmed", "no inventory"],
 ])("names the cause if %s", (_, given, rule, text) => {
   expect(findingsWith(given)).toMatchObject([{ rule, message: expect.stringContaining(text) }]);

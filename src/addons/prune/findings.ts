@@ -61,6 +61,7 @@ export class Findings {
     const ref = parseRefKey(engineKey);
     const candidate = {
       ref,
+      item,
       owner: named(view.state, item?.addon ?? label),
       unresolved: this.#unresolvedFor(ref, item),
     };

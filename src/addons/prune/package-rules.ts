@@ -1,14 +1,16 @@
 // The prune rules of the life cycle that need manifests, which the core does not read.
-import { type Found, neededByVolumes, type RuleName, untilFixed } from "../../engine/index.ts";
+import { type Found, type RuleName, untilFixed } from "../../engine/index.ts";
 import { type ObjectRef, PRUNE_ANNOTATION, PRUNE_CONFIRM, refKey } from "../../kubernetes/object/index.ts";
-import { activeOf, isEmptied, isInstalled, type Named, pinOf, renderOf } from "../decide/index.ts";
+import { activeOf, type Item, isEmptied, isInstalled, type Named, pinOf, renderOf } from "../decide/index.ts";
 import { isUpgradeHook } from "../tasks/hooks/hooks.ts";
 import { cachedRender } from "../tasks/steps/stored-render.ts";
+import { losesGeneratedValue } from "./generated-secrets.ts";
 import type { RemovalsPorts } from "./ports.ts";
 
 /** An object that the engine does not reconcile, with the add-on that had it. */
 interface Candidate {
   readonly ref: ObjectRef;
+  readonly item: Item | undefined;
   readonly owner: Named | undefined;
   /** Describes a document that may be the object's manifest with a typo. */
   readonly unresolved: string | undefined;
@@ -43,14 +45,19 @@ export const PACKAGE_RULES: readonly PackageRule[] = [
   },
   {
     name: "package-data",
-    doc: [
-      "It is a Secret with generated values of a [package with data](passwords.md). Or the last version that had it is no longer stored, so Keelson cannot tell.",
-      "needs confirmation (leftover)",
-    ],
-    find: ({ ref, owner }, { packages }) =>
-      ref.kind === "Secret" && owner !== undefined && packages().passwordsOf(owner.name)?.has(refKey(ref)) === true
-        ? neededByVolumes(owner.name)
-        : undefined,
+    find: ({ ref, owner, item }, { view }) => {
+      if (
+        ref.kind !== "Secret" ||
+        owner === undefined ||
+        item?.removal === undefined ||
+        item.member?.isGenerated !== true
+      )
+        return undefined;
+      const message = `the files of package ${owner.name} cannot give back its generated values`;
+      return losesGeneratedValue(owner.addon, refKey(ref), view.bodies.get(item.member))
+        ? { effect: "confirm", message, isLeftOver: true, isData: true }
+        : undefined;
+    },
   },
   {
     name: "prune-confirm",

@@ -11,7 +11,6 @@ export interface RemovalsPorts {
   readonly packages: () => {
     viewOf(name: string): PackageView | undefined;
     errorOf(name: string): string | undefined;
-    passwordsOf(name: string): Pick<ReadonlySet<string>, "has"> | undefined;
   };
   /** The last monotonic time at which a trial on one node has delayed an add-on. */
   readonly delayedAt: (addon: string) => number;

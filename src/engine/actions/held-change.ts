@@ -4,6 +4,7 @@ import type { Digest, SecretMask } from "../../kubernetes/object/index.ts";
 import { describeRef, digestOf } from "../../kubernetes/object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
+import { mayStandForMore } from "../live/finalizers.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Access, grantsAccess, lostAccess } from "../own-access.ts";
 import { describeSome } from "../prune/contents.ts";
@@ -119,9 +120,10 @@ export async function heldRecreationOf(
   signal: AbortSignal,
 ): Promise<HeldChange | undefined> {
   if (!("desired" in step) || orphansDependents(step.desired.ref)) return undefined;
-  const { ref, isPruneAllowed } = step.desired;
+  const { ref, isPruneAllowed, manifest } = step.desired;
   const [owned] = (await ownedClaims(cluster, [ref], signal)).values();
-  const effects = isPruneAllowed === true ? undefined : await effectsOfDeletion(cluster, ref, signal);
+  const isExempt = isPruneAllowed === true || !mayStandForMore(ref, manifest.package !== undefined);
+  const effects = isExempt ? undefined : await effectsOfDeletion(cluster, ref, signal);
   const losses = [owned && describeOwned(owned), effects?.message].filter(Boolean);
   return losses.length === 0 ? undefined : new HeldChange(step, `it must be recreated, and ${losses.join("; ")}`);
 }

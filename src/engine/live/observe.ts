@@ -4,7 +4,6 @@ import {
   APPLIED_ANNOTATION,
   configRevisionOf,
   confirmationMark,
-  controllerFinalizers,
   coversDesired,
   type DriftedField,
   detach,
@@ -13,7 +12,6 @@ import {
   entryOf,
   explainDrift,
   HOOK_MANAGER,
-  isDefinedByCrd,
   isPruneAllowed,
   isPruneDisabled,
   KEELSON_PREFIX,
@@ -53,9 +51,11 @@ import { isMissingHelmMark } from "../helm-marks.ts";
 import { reportedDrift } from "../reported-drift.ts";
 import type { ObjectIdentity, SetIdentity } from "../set.ts";
 import { identityFor, packageOf } from "../set.ts";
+import { destroyingFinalizers } from "./finalizers.ts";
 import { expiryOf, hasEnded } from "./finished-jobs.ts";
 import { type Baseline, equalsBaseline, type Keeper, type LiveRecord } from "./record.ts";
 import { serviceAddresses } from "./service-addresses.ts";
+import { writtenKeysOf } from "./written-keys.ts";
 
 /** The context for {@link observe}. */
 export interface ObserveContext {
@@ -240,6 +240,7 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
   const [applied, place] = annotations[APPLIED_ANNOTATION]?.split("@") ?? [];
   const modeLabel = mode === undefined ? undefined : labels[mode];
   const { readiness, unready, inferred, warning, storageClass, pace } = readinessFacts(object, context);
+  const of = packageOf(object, identity);
   const isCopy = place !== undefined && place !== placeMark(ref);
   return {
     key: desired?.key ?? detach(refKey(ref)),
@@ -275,11 +276,12 @@ function notCompared(object: KubeObject, entry: ManagedFieldsEntry | undefined, 
     isFromHook: isWrittenOnlyBy(object, HOOK_MANAGER),
     isPruneDisabled: isPruneDisabled(annotations),
     isPruneAllowed: isPruneAllowed(metadata),
-    finalizers: finalizersOfResource(object, ref),
+    finalizers: destroyingFinalizers(metadata, ref, of !== undefined),
+    writtenKeys: writtenKeysOf(object, ref, identity),
     deletedAt: deletionTimeOf(object),
     confirmationMark: confirmationMark(metadata),
     mistypedMark: identity.modeLabel === undefined ? undefined : mistypedMarks(metadata)[0]?.message,
-    package: packageOf(object, identity),
+    package: of,
     hasController: metadata.ownerReferences?.some((owner) => isForeignController(owner, identity)) ?? false,
     isKeelsonOwn: labels[PART_OF_LABEL] === "keelson",
     terminating: metadata.deletionTimestamp === undefined ? undefined : finalizersOf(object, ref),
@@ -318,11 +320,6 @@ function isAppliedByAnySet({ metadata }: KubeObject, { isOtherSet }: SetIdentity
 
 function mayHaveOtherValues(object: KubeObject, { identity, desired, isPartial }: ObserveContext): boolean {
   return isPartial === true || mayBeScaled(object, identity, desired) || mayBeFilled(object, identity);
-}
-
-function finalizersOfResource({ metadata }: KubeObject, ref: ObjectRef): readonly string[] | undefined {
-  const finalizers = isDefinedByCrd(ref) ? controllerFinalizers(metadata) : [];
-  return finalizers.length === 0 ? undefined : finalizers;
 }
 
 function deletionTimeOf({ metadata: { deletionTimestamp } }: KubeObject): number | undefined {

@@ -73,7 +73,7 @@ export interface LiveRecord {
   readonly hasFailed?: boolean;
   /** The object is a Job that completed successfully. */
   readonly hasSucceeded?: boolean;
-  /** For a Service: its cluster IPs and node ports. */
+  /** For a Service: its cluster IPs, node ports and load balancer addresses. */
   readonly addresses?: readonly string[] | undefined;
   /** The object has kubectl's last-applied annotation. */
   readonly hasLastApplied: boolean;
@@ -97,8 +97,10 @@ export interface LiveRecord {
   readonly isPruneDisabled: boolean;
   /** It has `keelson.dev/prune: allowed`. */
   readonly isPruneAllowed?: boolean;
-  /** For a custom resource: the finalizers of controllers, if it has any. */
+  /** For a custom resource, or a package's Service or Ingress: the finalizers of controllers, if it has any. */
   readonly finalizers?: readonly string[] | undefined;
+  /** For a Secret: the keys that another client has written, if there are any. */
+  readonly writtenKeys?: readonly string[] | undefined;
   /** Its `deletionTimestamp`, in milliseconds since the epoch. */
   readonly deletedAt?: number | undefined;
   /** Set if the object asks for a confirmation before it is pruned. */

@@ -9,6 +9,7 @@ import {
   refKey,
 } from "../../kubernetes/object/index.ts";
 import type { Cluster } from "../cluster.ts";
+import { mayStandForMore } from "../live/finalizers.ts";
 import { describeSome } from "./contents.ts";
 import { isNetworkPolicy, lossesIn } from "./owned-claims.ts";
 import { OwnerGraph } from "./owner-graph.ts";
@@ -57,14 +58,14 @@ export async function dependentsOf(
 
 /**
  * Reads one object, and says what deleting it now would do besides removing it. `doubt` is set if that is only not known.
- * Undefined for nothing, and if the object allows its deletion.
+ * Undefined for nothing, and if the object allows its deletion. A Service or Ingress is taken for that of a package.
  */
 export async function effectsOfDeletion(
   { client }: Pick<Cluster, "client">,
   ref: ObjectRef,
   signal: AbortSignal,
 ): Promise<{ readonly message: string; readonly doubt: string | undefined } | undefined> {
-  const resource = isDefinedByCrd(ref) ? await client.discovery.preferred(ref, signal) : undefined;
+  const resource = mayStandForMore(ref, true) ? await client.discovery.preferred(ref, signal) : undefined;
   const live = await (resource && client.get(resource, ref, { metadataOnly: true, signal }))?.catch(
     (error: unknown) => {
       if (!isKeelsonError(error, "NotFound", "NamespaceNotFound")) throw error;
@@ -80,7 +81,7 @@ export async function effectsOfDeletion(
 }
 
 /**
- * Says what deleting a custom resource does besides removing it, as a clause about that resource. `finalizers` are its own.
+ * Says what deleting an object does besides removing it, as a clause about that object. `finalizers` are its own.
  * Undefined if it is known to do nothing else.
  */
 export function describeEffects(finalizers: readonly string[] = [], dependents?: Dependents): string | undefined {

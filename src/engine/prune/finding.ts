@@ -43,6 +43,8 @@ export interface Finding {
    * deleted too.
    */
   readonly isExact?: boolean | undefined;
+  /** The rest of the change may yet end the finding, so the object needs no confirmation once it has ended. */
+  readonly isProvisional?: boolean | undefined;
   /** The object is a leftover: Keelson lists it in the status, but never deletes it automatically. */
   readonly isLeftOver?: boolean | undefined;
   /**

@@ -79,7 +79,8 @@ export class PruneMemory {
  * contains data is the exception, because deleting data always needs a confirmation. A finding `about` another object ends
  * with that object.
  */
-function promisesConfirmation({ effect, rule, isLeftOver, isData, doubt, about }: Finding): boolean {
+function promisesConfirmation({ effect, rule, isLeftOver, isData, doubt, about, isProvisional }: Finding): boolean {
+  if (isProvisional === true) return false;
   if (effect !== "confirm" || rule === "unproven" || doubt !== undefined || about !== undefined) return false;
   return isLeftOver !== true || isData === true || rule === "rollback-data";
 }

@@ -53,6 +53,8 @@ export type Need =
       readonly hasReadyPod: boolean;
       readonly sharesClaimsWith: readonly string[];
     }
+  /** The Secret `by` has values under `keys` that nothing brings back. With a `doubt`, that is not known. */
+  | { readonly kind: "content"; readonly by: string; readonly keys: readonly string[]; readonly doubt?: string }
   /** Deleting `by` would take a permission from Keelson's own account. */
   | { readonly kind: "access"; readonly by: string; readonly loss: string }
   /** The garbage collector would delete more with the custom resource `by`, or may do so. */

@@ -10,7 +10,7 @@ export type MayOperate = (object: Removed, resource: Removed) => boolean;
 
 /**
  * Guesses which add-ons may run a custom resource's operator:
- * - The resource's own add-on and the add-on of its CRD always count.
+ * - The resource's own add-on and the add-on of its CRD always count. For a Service or Ingress, that of an IngressClass does.
  * - If no workload was removed from those two, the operator may be elsewhere. Any other add-on with a removed workload then
  *   counts too. This applies only if that add-on and the resource both come from plain files, not from packages.
  */
@@ -19,8 +19,8 @@ export function operatorsAmong(objects: readonly Removed[]): MayOperate {
   const byGroup = new Map<string, Set<string | undefined>>();
   for (const { live, addon } of objects) {
     if (isWorkload(live.ref)) withWorkload.add(addon);
-    const group = definedGroup(live);
-    if (group !== undefined) byGroup.set(group, (byGroup.get(group) ?? new Set()).add(addon));
+    const groups = live.ref.kind === "IngressClass" ? [live.ref.group, ""] : [definedGroup(live) ?? []].flat();
+    for (const group of groups) byGroup.set(group, (byGroup.get(group) ?? new Set()).add(addon));
   }
   return ({ live, addon }, resource) => {
     const related = [resource.addon, ...(byGroup.get(resource.live.ref.group) ?? [])];

@@ -14,6 +14,7 @@ import type { PruneFacts } from "./facts.ts";
 import { findNeeds, type Need, type SetObject } from "./needs.ts";
 import { claimsOfSome, type OwnedClaims } from "./owned-claims.ts";
 import { isNamedByPods, Rollouts } from "./rollouts.ts";
+import { contentNeeds } from "./secret-content.ts";
 
 /** The API requests that {@link ClusterReads} sends. */
 export interface Requests {
@@ -91,7 +92,8 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     needsOf: hasSource
       ? async (toRemove, signal) => {
           const needs = findNeeds(cluster, { objects: setObjects(objects.all), toRemove }, signal);
-          return (await Promise.all([needs, accessNeeds(cluster, toRemove, signal)])).flat();
+          const content = contentNeeds({ client: cluster.client, objects }, toRemove, signal);
+          return (await Promise.all([needs, content, accessNeeds(cluster, toRemove, signal)])).flat();
         }
       : undefined,
     claimsOf: (some, signal) => claimsOfSome(cluster, some, signal),

@@ -1,6 +1,8 @@
 // Prune rules: does a remaining object still need the removed one?
 
-import { describeRef, groupKindKey, isCustomResource, isWorkload } from "../../kubernetes/object/index.ts";
+import { treeOf } from "../../kubernetes/manifest/index.ts";
+import { describeRef, groupKindKey, isCustomResource, isWorkload, listSome } from "../../kubernetes/object/index.ts";
+import { requestedAddresses } from "../live/service-addresses.ts";
 import { declaredWithin, describeSome, isContainer } from "./contents.ts";
 import { describeEffects } from "./dependents.ts";
 import type { Batch, PruneFacts, Removed, Rule } from "./facts.ts";
@@ -11,6 +13,7 @@ import { describeOwned } from "./owned-claims.ts";
 type Findings = Iterable<readonly [string, Found]>;
 
 const RECHECK_MS = 200;
+const NAMED_KEYS = 3;
 /** How long to wait before checking a delayed deletion again. A file change triggers the check immediately. */
 const INTERVAL_MS = 60_000;
 
@@ -44,6 +47,7 @@ export const NEED_RULES: readonly Rule[] = [
       return { effect: "delay", message, until, untilMs: now + INTERVAL_MS };
     },
   },
+  { name: "package-data", findAll: filledSecrets },
   {
     name: "owns-claims",
     doc: [
@@ -55,7 +59,7 @@ export const NEED_RULES: readonly Rule[] = [
   {
     name: "deletes-more",
     doc: [
-      "It is a custom resource whose deletion [does more than remove it](#resources-that-stand-for-something-else).",
+      "Its deletion [does more than remove it](#resources-that-stand-for-something-else).",
       "needs confirmation (leftover); held while Keelson cannot tell",
     ],
     findAll: deletingMore,
@@ -98,11 +102,14 @@ function isAskedFor(key: string, batch: Batch): boolean {
 
 function* deletingMore(batch: Batch, facts: PruneFacts): Findings {
   const below = new Map(facts.needs?.flatMap((need) => (need.kind === "dependents" ? [[need.by, need] as const] : [])));
+  for (const need of facts.needs ?? [])
+    if (need.kind === "content" && need.doubt !== undefined)
+      yield [need.by, needed({ message: need.doubt, until: "it can be read" }, facts)];
   for (const object of batch.objects) {
     const { key, finalizers } = object.live;
     const dependents = below.get(key);
     const message = describeEffects(finalizers, dependents);
-    if (message === undefined || isAllowed(object)) continue;
+    if (message === undefined || isAllowed(object) || keepsAddress(object, facts)) continue;
     const { resources = [], definitions = [] } = dependents ?? {};
     const found = { message, isData: true };
     if (finalizers === undefined && resources.length + definitions.length === 0)
@@ -110,41 +117,34 @@ function* deletingMore(batch: Batch, facts: PruneFacts): Findings {
     else {
       // The dependents change while a confirmed list is deleted, so only a CRD is a new reason.
       const subject = definitions.length > 0 ? "definitions" : undefined;
-      yield [key, { ...found, subject, effect: "confirm", isLeftOver: true, isWarning: true }];
+      // Whether it goes before its successor is known only once the rest of the change is applied.
+      const isProvisional = object.findings.some(({ rule }) => rule === "change-incomplete");
+      yield [key, { ...found, subject, isProvisional, effect: "confirm", isLeftOver: true, isWarning: true }];
     }
   }
 }
 
-/**
- * KEDA's finalizer only restores a replica count, and its webhook denies a second ScaledObject for a workload. Whether one
- * blocks its successor is known only once the rest of the change is applied.
- */
-function isAllowed({ live, isPruneAllowed, goesFirst, findings }: Removed): boolean {
-  if (live.isPruneAllowed === true || isPruneAllowed === true) return true;
-  if (groupKindKey(live.ref) !== "ScaledObject.keda.sh") return false;
-  return goesFirst === true || findings.some(({ rule }) => rule === "change-incomplete");
+/** An object that goes first is replaced by its successor, which cannot exist beside it. */
+function isAllowed({ live, isPruneAllowed, goesFirst }: Removed): boolean {
+  return live.isPruneAllowed === true || isPruneAllowed === true || goesFirst === true;
 }
 
-/** The claims of a protected custom resource are not read, because it is never deleted. It may own some. */
-function* passwordsOfOwners(batch: Batch, { needs = [] }: PruneFacts): Findings {
-  const owners = [
-    ...needs.flatMap(({ kind, by }) => (kind === "claims" ? (batch.get(by) ?? []) : [])),
-    ...batch.objects.filter(({ live }) => isCustomResource(live.ref) && live.isPruneDisabled),
-  ];
-  for (const { live, addon, isGenerated, findings } of batch.objects) {
-    if (live.ref.kind !== "Secret" || isGenerated !== true || findings.some(({ isData }) => isData)) continue;
-    if (owners.some((owner) => owner.addon === addon)) yield [live.key, neededByVolumes(addon)];
+/** Whether a declared Service asks for the load balancer address of a removed one. */
+function keepsAddress({ live: { addresses } }: Removed, { desired }: PruneFacts): boolean {
+  if (addresses === undefined) return false;
+  const services = [...desired.objects.values()].filter(({ ref }) => groupKindKey(ref) === "Service");
+  return services.some(({ manifest }) => requestedAddresses(treeOf(manifest)).some((each) => addresses.includes(each)));
+}
+
+function* filledSecrets(_: Batch, { needs = [] }: PruneFacts): Findings {
+  for (const need of needs) {
+    if (need.kind !== "content" || need.doubt !== undefined) continue;
+    const message = `its files cannot give back what another client has written to ${listSome(need.keys, NAMED_KEYS)}`;
+    yield [need.by, { effect: "confirm", message, isLeftOver: true, isData: true }];
   }
 }
 
-/** The finding for a Secret with generated values that stays with the volumes of its package. */
-export function neededByVolumes(addon: string | undefined): Found {
-  const message = `the volumes of package ${addon} may need its generated values`;
-  return { effect: "confirm", message, isLeftOver: true, isData: true };
-}
-
-function* claimOwners(batch: Batch, facts: PruneFacts): Findings {
-  yield* passwordsOfOwners(batch, facts);
+function* claimOwners(_: Batch, facts: PruneFacts): Findings {
   for (const need of facts.needs ?? []) {
     if (need.kind !== "claims") continue;
     const found = { message: describeOwned(need), isData: true };

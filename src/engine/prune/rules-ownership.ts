@@ -136,7 +136,10 @@ export const OWNERSHIP_RULES: readonly Rule[] = [
   },
   {
     name: "package-data",
-    doc: ["It is a CRD, Namespace, PersistentVolume or claim of a package.", "needs confirmation (leftover)"],
+    doc: [
+      "It is a package's CRD, Namespace, PersistentVolume, claim or [Secret with data](#secrets).",
+      "needs confirmation (leftover)",
+    ],
     find: ({ live: { ref, package: of } }) =>
       of !== undefined && holdsData(ref)
         ? leftOver(`a ${ref.kind} of package ${of} is deleted only after confirmation`)

@@ -80,11 +80,12 @@ function* overLimit(batch: Batch, { pruneLimit, countOurs }: PruneFacts): Iterab
 /** Asks for a confirmation that was promised, or that the controller wants, unless another finding asks for one already. */
 function* notConfirmed(batch: Batch): Iterable<readonly [string, Found]> {
   const message = "it was held or about to be protected, and no confirmation has listed it";
-  for (const { live, reported, findings } of batch.objects) {
+  for (const { live, reported, findings, isGenerated } of batch.objects) {
     const found = findings.find(({ rule }) => rule === "not-confirmed");
     if ((found === undefined && reported.needsConfirmation !== true) || batch.isRequested(live)) continue;
     if (batch.outcomeOf(live.key)?.open.some(({ effect, rule }) => effect === "confirm" && rule !== "not-confirmed"))
       continue;
-    yield [live.key, { effect: "confirm", message: found?.message ?? message, isLeftOver: holdsData(live.ref) }];
+    const isLeftOver = holdsData(live.ref) || (isGenerated === true && live.ref.kind === "Secret");
+    yield [live.key, { effect: "confirm", message: found?.message ?? message, isLeftOver }];
   }
 }

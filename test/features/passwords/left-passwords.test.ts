@@ -58,7 +58,7 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
       expect(before).toBeDefined();
 
       writeFiles(root, db(volume, ""));
-      expect((await run("plan DIR")).out).toContain("may need its generated values");
+      expect((await run("plan DIR")).out).toContain("cannot give back its generated values");
       for (const values of ["", "other: 1", ON]) {
         await apply(db(volume, values));
         expect(await password()).toBe(before);
@@ -72,7 +72,7 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
       const before = await password();
 
       expect((await run("rollback db --yes")).code).toBe(0);
-      expect((await run("apply -R -f DIR")).out).toContain("may need its generated values");
+      expect((await run("apply -R -f DIR")).out).toContain("cannot give back its generated values");
 
       expect(await password()).toBe(before);
     });
@@ -85,7 +85,7 @@ describe.skipIf(LACKS_PROGRAMS).each(Object.entries(VOLUMES))(
       rmSync(join(root, "db"), { recursive: true });
       await apply();
 
-      expect((await run("prune db")).out).toContain("may need its generated values");
+      expect((await run("prune db")).out).toContain("cannot give back its generated values");
 
       await apply(db(volume, ON));
       expect(await password()).toBe(before);
@@ -136,5 +136,30 @@ describe.skipIf(LACKS_PROGRAMS)("the password in a pre-install hook", { timeout:
     await apply(db(hook, "volume: true, other: 1"));
 
     expect([before?.length, await password()]).toEqual([16, before]);
+  });
+});
+
+describe.skipIf(LACKS_PROGRAMS)("a generated Secret of a chart without volumes", { timeout: 60_000 }, () => {
+  const secret = (data: string): string =>
+    `{apiVersion: v1, kind: Secret, metadata: {name: {{ .Values.name }} }, data: {password: "{{ ${data} | b64enc }}"}}`;
+  const RANDOM = secret("randAlphaNum 12");
+  const CERTIFICATE = secret('(genCA "ca" 365).Cert');
+  const LOOKED_UP = secret(
+    'dig "data" "password" "" (lookup "v1" "Secret" "default" .Values.name) | b64dec | default (genCA "ca" 365).Cert',
+  );
+
+  it.each([
+    ["asks if its value is lost", RANDOM, "", ["first"]],
+    ["is deleted if its value moves to another Secret", RANDOM, "volume: true, name: second", ["second"]],
+    ["is deleted if it has only a certificate", CERTIFICATE, "", []],
+    ["is deleted if it has only a looked-up certificate", LOOKED_UP, "", []],
+  ])("%s", async (_, template, values, expected) => {
+    const { apply, client } = await database();
+    await apply(db(template, "volume: true, name: first"));
+
+    await apply(db(template, values));
+
+    const { items } = JSON.parse((await client.raw("GET", "/api/v1/namespaces/default/secrets")).body);
+    expect(items.map(({ metadata }: { metadata: { name: string } }) => metadata.name)).toEqual(expected);
   });
 });

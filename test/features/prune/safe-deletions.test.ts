@@ -1,132 +1,19 @@
 // What Keelson deletes unasked must be able to come back. The tests play the controllers and the kubelet.
 import { describe, expect, it } from "vitest";
-import { cluster } from "../../../src/commands/cli/environments.case.ts";
 import { descriptorOf } from "../../../src/commands/operations/files.case.ts";
-
-const GROUP = "cloud.test";
-const CLUSTER_SCOPED = ["Provider", "Revision", "ClusterRole", "ClusterRoleBinding", "CustomResourceDefinition"];
-const PLURALS: Readonly<Record<string, string>> = { Ingress: "ingresses" };
-
-interface Manifest {
-  readonly apiVersion: string;
-  readonly kind: string;
-  readonly metadata: { readonly name: string } & Record<string, unknown>;
-  readonly [field: string]: unknown;
-}
-
-const object = (apiVersion: string, kind: string, name: string, more: object = {}): Manifest => ({
-  apiVersion,
-  kind,
-  metadata: { name },
-  ...more,
-});
-const resource = (kind: string, name: string, spec: object = {}) => object(`${GROUP}/v1`, kind, name, { spec });
-const secret = (name: string) => object("v1", "Secret", name);
-const config = (name: string) => object("v1", "ConfigMap", name);
-const service = (name: string) => object("v1", "Service", name, { spec: { ports: [{ port: 443 }] } });
-const withMetadata = (of: Manifest, more: object): Manifest => ({ ...of, metadata: { ...of.metadata, ...more } });
-const template = (name: string, pod: object) => ({
-  metadata: { labels: { app: name } },
-  spec: { containers: [{ name: "c", image: "a:1" }], ...pod },
-});
-const workload = (name: string, pod: object = {}, kind = "Deployment") =>
-  object("apps/v1", kind, name, { spec: { selector: { matchLabels: { app: name } }, template: template(name, pod) } });
-const mounting = (name: string) => ({ volumes: [{ name: "v", configMap: { name } }] });
-
-function definition(kind: string, { group = GROUP, spec = {} }: { group?: string; spec?: object } = {}): Manifest {
-  const plural = `${kind.toLowerCase()}s`;
-  const schema = { openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true } };
-  const scope = CLUSTER_SCOPED.includes(kind) ? "Cluster" : "Namespaced";
-  return object("apiextensions.k8s.io/v1", "CustomResourceDefinition", `${plural}.${group}`, {
-    spec: {
-      group,
-      scope,
-      names: { kind, plural },
-      versions: [{ name: "v1", served: true, storage: true, schema }],
-      ...spec,
-    },
-  });
-}
-
-function collectionOf({ apiVersion, kind }: Manifest): string {
-  const within = CLUSTER_SCOPED.includes(kind) ? "" : "/namespaces/default";
-  return `${apiVersion === "v1" ? "/api" : "/apis"}/${apiVersion}${within}/${PLURALS[kind] ?? `${kind.toLowerCase()}s`}`;
-}
-
-/** A cluster that has CRDs for these kinds, and runs the package `app` with these objects. */
-async function running(objects: readonly Manifest[], kinds: readonly (string | Manifest)[] = []) {
-  const { client, run, write } = await cluster({
-    "app/keelson.yaml": descriptorOf("app").replace("app", "app, namespace: default"),
-  });
-  const pathOf = (of: Manifest): string => `${collectionOf(of)}/${of.metadata.name}`;
-  const read = (of: Manifest) =>
-    client.raw("GET", pathOf(of)).then(
-      ({ body }) => JSON.parse(body),
-      () => undefined,
-    );
-  const create = (of: Manifest) => client.raw("POST", collectionOf(of), { body: JSON.stringify(of) });
-  const change = async (of: Manifest, edit: (live: Manifest) => object, subresource = "") =>
-    client.raw("PUT", `${pathOf(of)}${subresource}`, { body: JSON.stringify(edit(await read(of))) });
-  const release = (all: readonly Manifest[]) => {
-    write({ "app/release.yaml": [config("always"), ...all].map((each) => JSON.stringify(each)).join("\n---\n") });
-    return run("apply DIR");
-  };
-  for (const kind of kinds) await create(typeof kind === "string" ? definition(kind) : kind);
-  expect(await release(objects)).toMatchObject({ code: 0 });
-  return {
-    run,
-    create,
-    release,
-    read,
-    write,
-    setFinalizers: (of: Manifest, ...finalizers: string[]) => change(of, (live) => withMetadata(live, { finalizers })),
-    setReady: (of: Manifest, count = 1) => {
-      const ofPods =
-        of.kind === "DaemonSet"
-          ? {
-              desiredNumberScheduled: count,
-              currentNumberScheduled: count,
-              updatedNumberScheduled: count,
-              numberReady: count,
-              numberAvailable: count,
-              numberMisscheduled: 0,
-            }
-          : {
-              replicas: count,
-              updatedReplicas: count,
-              readyReplicas: count,
-              availableReplicas: count,
-              conditions: [
-                { type: "Available", status: "True" },
-                { type: "Progressing", status: "True", reason: "NewReplicaSetAvailable" },
-              ],
-            };
-      return change(
-        of,
-        (live) => ({ ...live, status: { observedGeneration: live.metadata.generation, ...ofPods } }),
-        "/status",
-      );
-    },
-    async createOwned(of: Manifest, owner: Manifest, metadata: object = {}) {
-      const {
-        apiVersion,
-        kind,
-        metadata: { name, uid },
-      } = await read(owner);
-      await create(withMetadata(of, { ...metadata, ownerReferences: [{ apiVersion, kind, name, uid }] }));
-    },
-    /** The names of those objects that exist and are not terminating. */
-    async left(...all: Manifest[]): Promise<string> {
-      const live = await Promise.all(all.map(read));
-      return live.flatMap((each) => (each && !each.metadata.deletionTimestamp ? each.metadata.name : [])).join(" ");
-    },
-    status: async () => JSON.parse((await run("status -o json")).out),
-    async confirm() {
-      await run("prune app --yes");
-      return run("apply DIR");
-    },
-  };
-}
+import {
+  config,
+  definition,
+  mounting,
+  object,
+  resource,
+  running,
+  secret,
+  service,
+  template,
+  withMetadata,
+  workload,
+} from "./package.case.ts";
 
 describe("a custom resource that stands for something else", () => {
   const database = resource("Database", "orders", { login: "login" });
