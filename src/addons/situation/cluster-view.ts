@@ -1,5 +1,6 @@
 // Answers the core's questions about the cluster from the engine's rows.
-import { type Engine, type ObjectRow, takenAddress } from "../../engine/index.ts";
+import { type Engine, type ObjectRow, requestedAddresses, takenAddress } from "../../engine/index.ts";
+import { treeOf } from "../../kubernetes/manifest/index.ts";
 import { parseRefKey } from "../../kubernetes/object/index.ts";
 import type { ClusterView, Member, State } from "../decide/index.ts";
 import { namesPredecessor } from "./predecessors.ts";
@@ -34,7 +35,7 @@ const UNKNOWN = "unknown";
 export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView, "jobs" | "apis"> {
   const { engine, rowOf, isSuperseded } = ports;
   let failed: readonly ObjectRow[] | undefined;
-  let taken: ReadonlyMap<string, string> | undefined;
+  let taken: readonly Wish[] | undefined;
   // If a kind cannot be listed, the engine reads only the desired objects of that kind, by name.
   const isUnknown = (key: string): boolean => {
     const { desired, decision } = rowOf(key) ?? {};
@@ -57,8 +58,8 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
     blockedBy(key) {
       const addresses = rowOf(key)?.live?.addresses;
       if (addresses === undefined) return [];
-      taken ??= takenAddresses(ports);
-      return [...taken].flatMap(([other, address]) => (addresses.includes(address) ? other : []));
+      taken ??= [...takenAddresses(ports), ...awaitedAddresses(ports)];
+      return taken.flatMap(([other, address]) => (addresses.includes(address) ? other : []));
     },
     deniedBeside(key) {
       failed ??= [...engine.objects].filter(({ failure }) => failure !== undefined);
@@ -75,6 +76,17 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
     ...(ports.hasFailed && { hasFailed: ports.hasFailed }),
     ...(ports.failureOf && { failureOf: ports.failureOf }),
   };
+}
+
+type Wish = readonly [service: string, address: string];
+
+/** For each applied Service that asks its load balancer for an address, and has not got it: that address. */
+function awaitedAddresses({ engine }: ClusterPorts): readonly Wish[] {
+  return [...engine.objects].flatMap(({ key, desired, live }) => {
+    if (desired === undefined || live?.addresses === undefined || live.applied !== desired.digest) return [];
+    const missing = requestedAddresses(treeOf(desired.manifest)).filter((each) => !live.addresses?.includes(each));
+    return missing.map((address): Wish => [key, address]);
+  });
 }
 
 /** For each Service that the API server rejects for having the address of another one: that address. */
