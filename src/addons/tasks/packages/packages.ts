@@ -33,7 +33,6 @@ import { NewWebhooks } from "./new-webhooks.ts";
 import { PackageFiles, type ResolvedPackage } from "./package-files.ts";
 import { droppedAfterPause, type PackagePlan, type Planned, planOf } from "./package-plan.ts";
 import { invalidOverrideOf, type PackageFacts, viewOf } from "./package-view.ts";
-import { passwordsOf } from "./passwords.ts";
 import { namespaceStep } from "./recreated-namespace.ts";
 import { RenderSteps } from "./render-steps.ts";
 import { Rotations } from "./rotations.ts";
@@ -225,13 +224,6 @@ export class Packages {
     const attempt = this.#ports.view.state.addons.get(name)?.attempt;
     const failed = attempt?.status === "cleared" ? undefined : attempt?.failure?.message;
     return (failure?.kind === "apis" ? undefined : failure?.message) ?? failed;
-  }
-
-  /** The keys of the generated Secrets to keep, because the package's leftover volumes may need them. */
-  passwordsOf(name: string): ReadonlySet<string> {
-    const { view } = this.#ports;
-    const addon = view.state.addons.get(name);
-    return addon === undefined ? new Set() : passwordsOf(addon, view.itemsOf(name), view.bodies);
   }
 
   /** For a plan: the hook objects that the removal of a package may delete, each as `Secret db`. */

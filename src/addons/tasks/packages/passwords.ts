@@ -1,16 +1,14 @@
-// Tells whether a package has data, and which of its Secrets must stay for that data. Volumes survive an uninstall, an
-// upgrade or a rollback, and their data is useless without the password.
+// Tells whether a package has data. Volumes survive an uninstall, so the Secrets and ConfigMaps of its hooks stay too.
 
 import { ownedClaims } from "../../../engine/index.ts";
 import type { ManifestObject } from "../../../kubernetes/manifest/index.ts";
 import { groupVersionKindOf, isCustomResource, isSecret, parseRefKey } from "../../../kubernetes/object/index.ts";
 import type { Term } from "../../../kubernetes/runtime/index.ts";
-import { type Addon, activeOf, type Item, isInstalled, renderOf } from "../../decide/index.ts";
+import { type Addon, activeOf } from "../../decide/index.ts";
 import type { HookRef, Render } from "../../state/secret-storage/index.ts";
-import type { Bodies } from "../../state/store/bodies.ts";
 import { isVolume, storesVolumes } from "../../state/store/rendered.ts";
 import { claimsOfHooks } from "../hooks/owned-data.ts";
-import { activeRender, cachedRender, lastRender } from "../steps/stored-render.ts";
+import { lastRender } from "../steps/stored-render.ts";
 
 const CLAIM_TEMPLATE = /(?<!"ephemeral":\{)"volumeClaimTemplates?":\[?\{"/;
 /** A chart with a value such as `existingClaim` keeps its data in a claim that it does not declare. */
@@ -41,14 +39,6 @@ function canOwnClaims(hook: Pick<HookRef, "apiVersion" | "kind">): boolean {
 }
 
 /**
- * Whether a render that is not recorded as having data may have data anyway. The prune rules read no claims of hooks, so
- * a hook may own claims.
- */
-function mayHaveData(render: Render | undefined): boolean {
-  return render !== undefined && (declaresData(render) || render.hooks.some(canOwnClaims));
-}
-
-/**
  * See `Render.hasData`. A package that had data counts as one until it is installed again without leftovers.
  *
  * @param earlier the package's record, if the render continues an installation or finds what an uninstall has left of one
@@ -61,32 +51,6 @@ export async function hasData(render: Render, earlier: Addon | undefined, term: 
     [...render.objects, ...render.hooks].some(isSecret) ||
     [...activeOf(earlier).manifests.members.keys()].some(isSecretKey);
   return hasSecret && ownsData(earlier, term);
-}
-
-/**
- * The keys of the generated Secrets that a package with data has removed, and that must stay. A Secret without a
- * password, such as a certificate, stays only with a volume that was removed too. Any Secret stays if its last version
- * has expired. Pure.
- */
-export function passwordsOf(
-  addon: Addon,
-  items: readonly (readonly [key: string, item: Item])[],
-  bodies: Pick<Bodies, "get">,
-): ReadonlySet<string> {
-  const active = activeOf(addon).manifests.members;
-  const isNeeded = (key: string): boolean => {
-    const last = addon.history.findLast(({ version }) => version.manifests.members.has(key));
-    const render = renderOf(addon, last?.version.render);
-    if (render === undefined || render.details?.volumes?.some((volume) => !active.has(volume)) === true) return true;
-    if (render.details?.hasData)
-      return Object.keys(render.details?.passwords ?? {}).some((id) => id.startsWith(`${key} `));
-    if (storesVolumes(render) || activeRender(addon)?.details?.hasData) return true;
-    return !isInstalled(activeOf(addon)) && mayHaveData(cachedRender(render, bodies));
-  };
-  const secrets = items.filter(
-    ([key, { removal, member }]) => removal !== undefined && member?.isGenerated === true && isSecretKey(key),
-  );
-  return new Set(secrets.map(([key]) => key).filter(isNeeded));
 }
 
 /** Whether a key is that of a Secret. */
