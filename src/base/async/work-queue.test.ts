@@ -62,6 +62,17 @@ describe("WorkQueue", () => {
     expect(started).toEqual(["1:a", "1:b", "1:c"]);
   });
 
+  it("starts a key of a lower phase while those of a higher one hang", async () => {
+    const { queue, clock, started } = queueOf({ concurrency: 2 });
+    for (const key of ["6:a", "6:b", "6:c"]) queue.add(key);
+    await clock.advance(0);
+
+    queue.add("1:repair");
+    await clock.advance(0);
+
+    expect(started).toEqual(["6:a", "6:b", "1:repair"]);
+  });
+
   it("blocks higher phases for patienceMs and no longer", async () => {
     const { queue, clock, started } = queueOf({ patienceMs: 3_000 });
     queue.add("0:hangs");

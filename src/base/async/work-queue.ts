@@ -3,7 +3,7 @@ import type { Heartbeat } from "./watchdog.ts";
 
 /** Options of a {@link WorkQueue}. */
 export interface WorkQueueOptions {
-  /** Maximum number of keys processed concurrently. */
+  /** Maximum number of keys processed concurrently. Keys of higher phases do not count, so if they hang they delay no lower one. */
   readonly concurrency: number;
   readonly clock: Clock;
   /** Processes one key; must not reject. Never called concurrently for the same key. */
@@ -166,16 +166,22 @@ export class WorkQueue {
   }
 
   #pump(): void {
-    while (!this.#isPaused && !this.#isClosed && this.#running.size < this.#options.concurrency) {
+    while (!this.#isPaused && !this.#isClosed) {
       const phase = Math.min(...this.#ready.keys());
       const ready = this.#ready.get(phase);
       const [item] = ready ?? [];
-      if (item === undefined || this.#isHeldBack(phase)) break;
+      if (item === undefined || this.#isFull(phase) || this.#isHeldBack(phase)) break;
       ready?.delete(item);
       if (ready?.size === 0) this.#ready.delete(phase);
       this.#start(item);
     }
     this.#settle();
+  }
+
+  #isFull(phase: number): boolean {
+    let count = 0;
+    for (const { running } of this.#running) if ((running?.phase ?? 0) <= phase) count += 1;
+    return count >= this.#options.concurrency;
   }
 
   #isHeldBack(phase: number): boolean {
