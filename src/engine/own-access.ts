@@ -9,6 +9,8 @@ import {
   type KubeObject,
   listSome,
   type ObjectRef,
+  ownsField,
+  ownsLabel,
   PART_OF_LABEL,
   parseJson,
   refKey,
@@ -171,9 +173,8 @@ async function lostRules(
   const after = grantsOf(next);
   const removed = isAggregated ? [] : grantsOf(live).filter((grant) => !after.some((each) => covers(each, grant)));
   const { labels = {} } = live.metadata;
-  const nextLabels = next?.metadata.labels ?? {};
-  if (removed.length === 0 && (ref.kind === "Role" || equalJson(declaredLabels(labels), declaredLabels(nextLabels))))
-    return undefined;
+  const nextLabels = next === undefined ? {} : { ...labelsOfOthers(live), ...next.metadata.labels };
+  if (removed.length === 0 && (ref.kind === "Role" || equalJson(labels, nextLabels))) return undefined;
   const bindings = await access.bindingsIn(ref.namespace);
   for (const account of [...(await access.caller()), ...labelledAccounts(bindings)]) {
     const own = bindings.filter((each) => binds(each, account));
@@ -204,11 +205,12 @@ async function givesRole(
   return itemsOf(rule, "clusterRoleSelectors").some((selector) => selects(selector, labels));
 }
 
-/** Without those that Keelson adds, and those that Helm changes with each version. */
-function declaredLabels(labels: Labels): Labels {
-  const isAdded =
-    /^(?:(?:keelson\.dev|addonmanager\.kubernetes\.io|applyset\.kubernetes\.io|helm\.sh)\/|app\.kubernetes\.io\/(?:version|managed-by)$)/;
-  return Object.fromEntries(Object.entries(labels).filter(([key]) => !isAdded.test(key)));
+/** The labels that stay whatever the manifest says, because Keelson does not own them. */
+function labelsOfOthers({ metadata: { labels = {}, managedFields = [] } }: KubeObject): Labels {
+  const own = managedFields.filter((entry) => ownsField(entry, ["metadata", "annotations", APPLIED_ANNOTATION]));
+  // An adoption takes over the labels of kubectl and Helm.
+  if (own.length === 0) return {};
+  return Object.fromEntries(Object.entries(labels).filter(([key]) => !own.some((entry) => ownsLabel(entry, key))));
 }
 
 /** The grants of `binding` that none of the `others` gives the account in the same place. */

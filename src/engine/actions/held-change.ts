@@ -1,9 +1,10 @@
 import { KeelsonError } from "../../base/errors/index.ts";
-import { addonOf, treeOf } from "../../kubernetes/manifest/index.ts";
+import { addonOf } from "../../kubernetes/manifest/index.ts";
 import type { Digest, SecretMask } from "../../kubernetes/object/index.ts";
 import { describeRef, digestOf } from "../../kubernetes/object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
+import { desiredTree } from "../desired-tree.ts";
 import { mayStandForMore } from "../live/finalizers.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Access, grantsAccess, lostAccess } from "../own-access.ts";
@@ -101,14 +102,14 @@ export async function heldChangeOf(
   const scaleDown = await scaleDownOf(cluster, step, signal);
   if (scaleDown?.isEdit === false) return new HeldScaleDown(step.desired, scaleDown);
   if (step.kind !== "apply") return undefined;
-  const { ref, manifest, digest } = step.desired;
+  const { ref, digest } = step.desired;
   // The check before an upgrade skips plain manifests and single writes.
   const unreadable = step.live.applied === digest ? undefined : await missingConversion(cluster, step.desired, signal);
   if (unreadable !== undefined) return new HeldChange(step, unreadable, "correct the file, or add the Service");
   // The SR-IOV operands are labelled as part of Keelson too, but undo nothing.
   const loss =
     grantsAccess(ref) && identity.modeLabel !== undefined
-      ? await lostAccess({ ref, next: treeOf(manifest) }, new Access(cluster.client, signal))
+      ? await lostAccess({ ref, next: desiredTree(step.desired, identity) }, new Access(cluster.client, signal))
       : await droppedValues({ client: cluster.client, identity }, step, signal);
   return loss === undefined ? undefined : new HeldChange(step, loss);
 }

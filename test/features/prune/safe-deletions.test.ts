@@ -298,6 +298,19 @@ describe("Keelson's own account", () => {
     },
   );
 
+  it.each(["app.kubernetes.io/version", "helm.sh/chart"])(
+    "loses a role that is aggregated by %s only after a confirmation",
+    async (label) => {
+      const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { [label]: "1" } }] };
+      const whole = object(`${RBAC}/v1`, "ClusterRole", "own", { aggregationRule });
+      const labelled = (name: string, value: string) => withMetadata(role(name, "*"), { labels: { [label]: value } });
+      const { release } = await running([labelled("part", "1"), labelled("other", "2"), whole, own()]);
+
+      expect(await release([labelled("part", "1"), labelled("other", "3"), whole, own()])).toMatchObject({ code: 0 });
+      expect(await release([labelled("part", "2"), labelled("other", "3"), whole, own()])).toMatchObject({ code: 1 });
+    },
+  );
+
   it("keeps its removed role, while the role of another account is narrowed unasked", async () => {
     const { release, left, read } = await running([role("own", "*"), own(), ...others]);
 
