@@ -78,10 +78,12 @@ export type { ObjectStatus } from "./object-status.ts";
 export type { ObjectRow } from "./objects.ts";
 export { compareSteps, type Plan } from "./plan.ts";
 export { effectsOfDeletion } from "./prune/dependents.ts";
+export { driverUserKinds, isDriver } from "./prune/driver-users.ts";
 export type { PausedUntil, PruneLimit, Rule } from "./prune/facts.ts";
 export { type Effect, type Finding, type Found, isOverridable, reasonIdOf } from "./prune/finding.ts";
 export { findNeeds } from "./prune/needs.ts";
 export { type OwnedClaims, ownedClaims } from "./prune/owned-claims.ts";
+export { PRODUCT_KINDS } from "./prune/products.ts";
 export { setObjects } from "./prune/reads.ts";
 export { conversionServiceOf } from "./prune/references.ts";
 export {

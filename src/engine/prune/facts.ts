@@ -72,7 +72,7 @@ export interface PruneFacts {
   readonly now: number;
 }
 
-/** The state of a workload whose manifest is applied. `unready` says why it is not ready, and is undefined if it is. */
+/** The state of a workload whose manifest is applied. `unready` says why it is not ready, or has only just become so. */
 export interface Rollout {
   readonly unready: string | undefined;
   readonly hasReadyPod: boolean;

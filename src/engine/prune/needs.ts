@@ -7,6 +7,7 @@ import {
   fieldOf,
   type GroupKind,
   groupKindKey,
+  holdsData,
   isDefinedByCrd,
   isJsonObject,
   isLongRunning,
@@ -15,6 +16,7 @@ import {
   listOf,
   type ObjectRef,
   parseJson,
+  parseRefKey,
   refKey,
   refOf,
 } from "../../kubernetes/object/index.ts";
@@ -23,11 +25,13 @@ import type { LiveRecord } from "../live/record.ts";
 import { SERVICE_CALLERS } from "../phase.ts";
 import { ordinalOf } from "./claim-templates.ts";
 import type { Dependents } from "./dependents.ts";
+import { driverNeeds, isDriver } from "./driver-users.ts";
 import type { OwnedClaims } from "./owned-claims.ts";
 import { type Owner, ownedIn } from "./owned-users.ts";
 import { CUSTOM_LIST_MS, hasResources } from "./owner-graph.ts";
-import { conversionServiceOf, mentionedIn, namesIn, staysIfNamed } from "./references.ts";
-import { claimsOfPod, isNamedByPods, namedByPod } from "./rollouts.ts";
+import { productsOf } from "./products.ts";
+import { conversionServiceOf, mentionedIn, namedIn, staysIfNamed, type Targets, targetsOf } from "./references.ts";
+import { claimsOfPod, isMounted, isNamedByPods, namedByPod } from "./rollouts.ts";
 
 /** A dependency of the object `by` on other objects. All objects are identified by key. */
 export type Need =
@@ -43,6 +47,8 @@ export type Need =
       readonly kind: "names";
       readonly by: string;
       readonly via?: string;
+      /** It names only this object, which the garbage collector would delete with those in `named`. */
+      readonly through?: string;
       readonly named: readonly string[];
       readonly doubt?: string;
     }
@@ -53,6 +59,8 @@ export type Need =
       readonly hasReadyPod: boolean;
       readonly sharesClaimsWith: readonly string[];
     }
+  /** The volume or Pod `user` needs the removed CSIDriver `by`. Without one, `doubt` says why that is not known. */
+  | { readonly kind: "driver"; readonly by: string; readonly user?: string; readonly doubt?: string }
   /** The Secret `by` has values under `keys` that nothing brings back. With a `doubt`, that is not known. */
   | { readonly kind: "content"; readonly by: string; readonly keys: readonly string[]; readonly doubt?: string }
   /** Deleting `by` would take a permission from Keelson's own account. */
@@ -69,27 +77,16 @@ export type Need =
 
 /** An object of the set that exists, or is about to be created. */
 export interface SetObject {
-  readonly live: Owner & Partial<Pick<LiveRecord, "terminating">>;
+  readonly live: Owner & Partial<Pick<LiveRecord, "terminating" | "finalizers">>;
   readonly isDesired: boolean;
   /** The manifest, if the live object matches it or soon will. If set, the object need not be read from the cluster. */
   readonly body: string | undefined;
 }
 
-/** What a workload names besides the objects that its Pods mount or run as. */
-const NAMED_BY_WORKLOADS: ReadonlySet<string> = new Set(["Service", "PriorityClass", "RuntimeClass", "StorageClass"]);
-const oneOf =
-  (...kinds: readonly string[]) =>
-  (target: ObjectRef): boolean =>
-    kinds.includes(target.kind) || isDefinedByCrd(target);
-/** What the other built-in kinds can name. */
-const NAMED_BY_KIND: ReadonlyMap<string, (target: ObjectRef) => boolean> = new Map([
-  ["Ingress", oneOf("Service", "Secret", "IngressClass")],
-  ["IngressClass", oneOf("ConfigMap")],
-  ["ServiceAccount", oneOf("Secret")],
-  ["PersistentVolumeClaim", oneOf("StorageClass", "PersistentVolume")],
-  ["HorizontalPodAutoscaler", oneOf("Deployment", "StatefulSet", "ReplicaSet")],
-  ["RoleBinding", oneOf("ServiceAccount")],
-  ["ClusterRoleBinding", oneOf("ServiceAccount")],
+/** Their content is free text or a schema, or another rule reads what they call. */
+const NAMES_NOTHING: ReadonlySet<string> = new Set([
+  ...["ConfigMap", "Secret", "Namespace", "CustomResourceDefinition.apiextensions.k8s.io"],
+  ...SERVICE_CALLERS,
 ]);
 const PARALLEL = 8;
 
@@ -109,6 +106,7 @@ export async function findNeeds(
   const losesWorkload = toRemove.some(isWorkload);
   const removed = new Set(toRemove.map(refKey));
   const targets = toRemove.filter(staysIfNamed);
+  const removal = removalOf(targets);
   const reader = new Reader(cluster, objects, signal);
   const found = objects.flatMap((object) => {
     const { key, ref, terminating } = object.live;
@@ -120,7 +118,8 @@ export async function findNeeds(
       SERVICE_CALLERS.has(groupKindKey(ref)) && serving.size > 0 ? reader.backends(object, serving) : [],
       isCrd && serving.size > 0 ? reader.conversion(object, serving) : [],
       isOperated && losesWorkload ? reader.finalizers(object) : [],
-      reader.names(object, targets),
+      isDriver(ref) && !object.isDesired && toRemove.length > 0 ? driverNeeds(cluster.client, ref, signal) : [],
+      reader.names(object, removal),
     ];
   });
   const ofOwned = [...namespacesOf((ref) => staysIfNamed(ref) && !isWorkload(ref))].map((namespace) =>
@@ -129,7 +128,17 @@ export async function findNeeds(
       targets.filter((ref) => ref.namespace === namespace && !isWorkload(ref)),
     ),
   );
-  return (await Promise.all([...found, ...ofOwned])).flat();
+  return (await Promise.all([...found, ...ofOwned, reader.namesOfProducts(targets)])).flat();
+}
+
+/** Objects that are about to be deleted, indexed once for all objects that may name them. */
+interface Removal {
+  readonly targets: Targets;
+  readonly byNamespace: ReadonlyMap<string, readonly ObjectRef[]>;
+}
+
+function removalOf(refs: readonly ObjectRef[]): Removal {
+  return { targets: targetsOf(refs), byNamespace: Map.groupBy(refs, ({ namespace }) => namespace) };
 }
 
 /** Reads the cluster for one dependency check, and fetches each object at most once. */
@@ -138,6 +147,7 @@ class Reader {
   readonly #objects: readonly SetObject[];
   readonly #signal: AbortSignal;
   readonly #limiter: Limiter = new Limiter(PARALLEL);
+  #mounting: Promise<readonly (readonly [key: string, workload: KubeObject])[]> | undefined;
   readonly #lists: Map<string, Promise<ReadonlyMap<string, KubeObject>>> = new Map();
 
   constructor(cluster: Pick<Cluster, "client">, objects: readonly SetObject[], signal: AbortSignal) {
@@ -154,22 +164,68 @@ class Reader {
     return named.length === 0 ? [] : [{ kind: "template", by, named }];
   }
 
-  /** Which of `targets` an object names. A failure concerns only this object, and so is its `doubt`. */
-  async names(user: SetObject, targets: readonly ObjectRef[]): Promise<readonly Need[]> {
-    const { key: by, ref, readiness } = user.live;
-    const possible = targets.filter((target) => canName(user, target));
-    if (possible.length === 0 || (user.isDesired && ref.kind === "Job" && readiness === "Current")) return [];
+  /** Which of the removed objects an object names. A failure concerns only this object, and so is its `doubt`. */
+  async names(user: SetObject, { targets, byNamespace }: Removal): Promise<readonly Need[]> {
+    const { key: by, ref } = user.live;
+    const isFar = (namespace: string): boolean =>
+      !isDefinedByCrd(ref) && ref.namespace !== "" && ![ref.namespace, ""].includes(namespace);
+    const near = [...byNamespace].flatMap(([namespace, refs]) => (isFar(namespace) ? [] : [refs]));
+    // The rule `in-pod-template` covers what the Pods of a declared workload need.
+    const isOpen = (target: ObjectRef): boolean =>
+      refKey(target) !== by && !(isWorkload(ref) && user.isDesired === isNamedByPods(target));
+    if (!mayName(user) || !near.some((refs) => refs.some(isOpen))) return [];
     try {
-      const named = namedBy(await this.#read(user), ref, {
-        targets: possible,
-        which: user.isDesired ? "required" : "all",
-      });
-      return named.length === 0 ? [] : [{ kind: "names", by, named }];
+      const which = user.isDesired ? "required" : "all";
+      const named = namedBy(await this.#read(user), ref, { targets, which }).filter(isOpen);
+      return named.length === 0 ? [] : [{ kind: "names", by, named: named.map(refKey) }];
     } catch (error) {
       throwIfAborted(this.#signal);
       if (!isKeelsonError(error)) throw error;
-      return [{ kind: "names", by, named: possible.filter(mayBeNeeded).map(refKey), doubt: messageOf(error) }];
+      const named = near.flat().filter((target) => isOpen(target) && mayBeNeeded(target));
+      return [{ kind: "names", by, named: named.map(refKey), doubt: messageOf(error) }];
     }
+  }
+
+  /** Which of the `removed` custom resources own an object that a declared one names, and that no successor makes again. */
+  async namesOfProducts(removed: readonly ObjectRef[]): Promise<readonly Need[]> {
+    const makers = removed.filter(isDefinedByCrd);
+    if (makers.length === 0) return [];
+    const users = this.#objects.filter((each) => each.isDesired && mayName(each));
+    const namespaces = users.map(({ live }) => live.ref.namespace);
+    const { products, doubts } = await productsOf(this.#cluster.client, { makers, namespaces }, this.#signal);
+    if (products.size + doubts.size === 0) return [];
+    const targets = targetsOf([...products.keys()].map(parseRefKey));
+    const declared = new Set(this.#objects.map(({ live }) => live.key));
+    const uses = await Promise.all(
+      users.map(async (user) => {
+        const { key: by, ref } = user.live;
+        // A failed read is a doubt of `names` already.
+        const object = await this.#read(user).catch(() => throwIfAborted(this.#signal));
+        const named = namedBy(object, ref, { targets, which: "required" });
+        const isForeign = (key: string): boolean => isMounted(parseRefKey(key)) && !declared.has(key);
+        const needsForeign = isWorkload(ref) && namedByPods(object, ref.namespace, "required").some(isForeign);
+        return { by, ref, named, doubt: needsForeign ? doubts.get(ref.namespace) : undefined };
+      }),
+    );
+    const remade = new Set(
+      uses.flatMap(({ ref, named }) =>
+        [
+          ...named,
+          ...(targets.get(ref.name) ?? []).filter(({ namespace }) => [namespace, ""].includes(ref.namespace)),
+        ].map((each) => `${groupKindKey(ref)} ${refKey(each)}`),
+      ),
+    );
+    return uses.flatMap(({ by, ref, named, doubt }): readonly Need[] => {
+      const found = named.map(refKey).map((through) => {
+        const owners = products
+          .get(through)
+          ?.filter((owner) => !remade.has(`${groupKindKey(parseRefKey(owner))} ${through}`));
+        return { kind: "names", by, through, named: owners ?? [] } as const;
+      });
+      const near = doubt === undefined ? [] : makers.filter(({ namespace }) => [ref.namespace, ""].includes(namespace));
+      const unknown = doubt === undefined ? [] : [{ kind: "names", by, named: near.map(refKey), doubt } as const];
+      return [...found, ...unknown].filter((need) => need.named.length > 0);
+    });
   }
 
   /** Which of `targets` are named by what the declared objects own in their namespace. */
@@ -181,21 +237,18 @@ class Reader {
       signal: this.#signal,
       list: (kind, selection) => this.#list(kind, selection),
     });
-    return all.flatMap(({ owner: { key: by, ref }, objects, doubt }): readonly Need[] => {
+    const indexed = targetsOf(targets);
+    return all.flatMap(({ owner: { key: by }, objects, doubts }): readonly Need[] => {
       const found = objects.map((object) => {
         const via = refKey(refOf(object));
-        const others = targets.filter((target) => refKey(target) !== via);
-        return {
-          kind: "names",
-          by,
-          via,
-          named: namedBy(object, refOf(object), { targets: others, which: "required" }),
-        } as const;
+        const named = namedBy(object, refOf(object), { targets: indexed, which: "required" }).map(refKey);
+        return { kind: "names", by, via, named: named.filter((key) => key !== via) } as const;
       });
-      // A failure holds no built-in object: any namespace with a custom resource would then wait for that API group.
-      const doubted =
-        doubt === undefined ? [] : targets.filter((target) => isDefinedByCrd(ref) && isDefinedByCrd(target));
-      const unknown = doubt === undefined ? [] : [{ kind: "names", by, named: doubted.map(refKey), doubt } as const];
+      // Unread custom resources hold no built-in object: any namespace with one would then wait for that API group.
+      const unknown = doubts.map(({ kind, doubt }) => {
+        const named = targets.filter(isDefinedByCrd(kind) ? isDefinedByCrd : isNamedByPods).map(refKey);
+        return { kind: "names", by, named, doubt } as const;
+      });
       return [...found, ...unknown].filter(({ named }) => named.length > 0);
     });
   }
@@ -205,12 +258,9 @@ class Reader {
     const { key: by, ref } = workload.live;
     const object = (await this.#read(workload)) as KubeObject | undefined;
     if (object === undefined) return [];
-    const sharesClaimsWith: string[] = [];
-    for (const other of this.#objects) {
-      if (!other.isDesired || !isLongRunning(other.live.ref) || other.live.ref.namespace !== ref.namespace) continue;
-      const successor = (await this.#read(other)) as KubeObject | undefined;
-      if (successor !== undefined && sharesClaims(object, successor)) sharesClaimsWith.push(other.live.key);
-    }
+    const sharesClaimsWith = (hasClaims(object) ? await this.#declaredWithClaims() : []).flatMap(([key, other]) =>
+      parseRefKey(key).namespace === ref.namespace && sharesClaims(object, other) ? key : [],
+    );
     return [{ kind: "running", by, hasReadyPod: hasReadyPod(object), sharesClaimsWith }];
   }
 
@@ -263,6 +313,17 @@ class Reader {
       (key) => (listed.get(key)?.metadata.finalizers?.length ?? 0) > 0,
     );
     return resources.length === 0 ? [] : [{ kind: "finalizers", by, resources }];
+  }
+
+  #declaredWithClaims(): Promise<readonly (readonly [key: string, workload: KubeObject])[]> {
+    const read = async (each: SetObject): Promise<readonly (readonly [string, KubeObject])[]> => {
+      const workload = (await this.#read(each)) as KubeObject | undefined;
+      return workload !== undefined && hasClaims(workload) ? [[each.live.key, workload]] : [];
+    };
+    this.#mounting ??= Promise.all(
+      this.#objects.filter(({ isDesired, live }) => isDesired && isLongRunning(live.ref)).map(read),
+    ).then((all) => all.flat());
+    return this.#mounting;
   }
 
   /** The workloads of the set whose Pods are selected by the Service `key`. Empty if that Service is not in the set. */
@@ -319,30 +380,35 @@ function namedByPods(workload: unknown, namespace: string, which: "all" | "requi
   return namedByPod(fieldOf(podOf(workload), "spec"), which).map((mention) => mention.replace("/", `/${namespace}/`));
 }
 
-/** The keys of those `targets` that an object names. `all` includes optional references, and any mention in a custom resource. */
+/** Those `targets` that an object names. `all` includes optional references, and any mention in a custom resource. */
 function namedBy(
   object: unknown,
   ref: ObjectRef,
-  { targets, which }: { readonly targets: readonly ObjectRef[]; readonly which: "all" | "required" },
-): readonly string[] {
-  const isNamed = namesIn(object, ref);
-  const ofPods = new Set(isWorkload(ref) ? namedByPods(object, ref.namespace, which) : []);
-  const isMentioned = which === "all" && isDefinedByCrd(ref) ? mentionedIn(object, ref) : isNamed;
-  const isNeeded = (target: ObjectRef): boolean => {
-    if (!isNamedByPods(target)) return isNamed(target);
-    return isWorkload(ref) ? ofPods.has(refKey(target)) : isMentioned(target);
-  };
-  return targets.filter(isNeeded).map(refKey);
+  { targets, which }: { readonly targets: Targets; readonly which: "all" | "required" },
+): readonly ObjectRef[] {
+  const named = namedIn(object, ref, targets);
+  const ofPods = (): readonly ObjectRef[] =>
+    namedByPods(object, ref.namespace, which).flatMap(
+      (key) => targets.get(parseRefKey(key).name)?.filter((each) => refKey(each) === key) ?? [],
+    );
+  const mentioned = which === "all" && isDefinedByCrd(ref) ? mentionedIn(object, ref, targets) : named;
+  const settings = isWorkload(ref) ? ofPods() : mentioned.filter(isNamedByPods);
+  return [...new Set([...named.filter((each) => !isNamedByPods(each)), ...settings])];
 }
 
-/** Whether an object of the set can name a removed one at all. If not, it is not read. */
-function canName({ live: { ref }, isDesired }: SetObject, target: ObjectRef): boolean {
-  if (ref.name === target.name && refKey(ref) === refKey(target)) return false;
-  if (isDefinedByCrd(ref)) return true;
-  const isNear = [ref.namespace, ""].includes(target.namespace) || ref.namespace === "";
-  // The rule `in-pod-template` covers what the Pods of a declared workload need.
-  if (isWorkload(ref)) return isNear && (isDesired ? NAMED_BY_WORKLOADS.has(target.kind) : isNamedByPods(target));
-  return isDesired && isNear && NAMED_BY_KIND.get(ref.kind)?.(target) === true;
+/** Whether an object can need what it names. A removed one does if it runs, has data, or has a controller that cleans up. */
+function mayName({ live: { ref, readiness, finalizers }, isDesired }: SetObject): boolean {
+  if (NAMES_NOTHING.has(groupKindKey(ref))) return false;
+  if (isDesired) return ref.kind !== "Job" || readiness !== "Current";
+  return isDefinedByCrd(ref) || isWorkload(ref) || holdsData(ref) || finalizers !== undefined;
+}
+
+function hasClaims(workload: KubeObject): boolean {
+  return (
+    claimsOfPod(fieldOf(podOf(workload), "spec")).length +
+      listOf(fieldOf(workload.spec, "volumeClaimTemplates")).length >
+    0
+  );
 }
 
 /** Whether one of two workloads mounts a claim that the other mounts or makes. */

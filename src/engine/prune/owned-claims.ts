@@ -78,14 +78,14 @@ export function lossesIn(
   deleted: ReadonlySet<string>,
 ): (key: string) => readonly string[] {
   const taken = takenAlong([...objects.values()], deleted);
+  const places = new Map(claims.map(({ key }, at) => [key, at]));
   return (key) => {
     // The check of a Namespace's contents counts its claims.
     const isLost = (claim: string): boolean => key !== `Namespace//${parseRefKey(claim).namespace}`;
     const below = new Set(taken.get(key));
     for (const each of below) for (const next of taken.get(each) ?? []) below.add(next);
-    return below.size === 0
-      ? []
-      : claims.flatMap((claim) => (below.has(claim.key) && isLost(claim.key) ? claim.key : []));
+    const lost = [...below].filter((each) => places.has(each) && isLost(each));
+    return lost.sort((a, b) => (places.get(a) ?? 0) - (places.get(b) ?? 0));
   };
 }
 

@@ -22,8 +22,8 @@ export type Owner = Pick<LiveRecord, "key" | "ref"> & Partial<Pick<LiveRecord, "
 export interface Owned {
   readonly owner: Owner;
   readonly objects: readonly KubeObject[];
-  /** Why it may own more, and what to do. */
-  readonly doubt: string | undefined;
+  /** The kinds of which it may own more, each with why that is not known, and what to do. */
+  readonly doubts: readonly { readonly kind: GroupKind; readonly doubt: string }[];
 }
 
 /** The requests of {@link ownedIn}. `list` gives the objects of a kind by key. */
@@ -74,8 +74,11 @@ export async function ownedIn(
       for (const { uid } of below) for (const child of children.get(uid) ?? []) below.add(child);
       const sorted = [...below].sort((a, b) => (a.key < b.key ? -1 : 1));
       const objects = await Promise.all(sorted.map(async ({ kind, key }) => (await list(kind, false)).get(key) ?? []));
-      const [doubt] = (kindsOf[at] ?? []).flatMap((kind) => failures.get(groupKindKey(kind)) ?? []);
-      return { owner, objects: objects.flat().filter(isActive), doubt };
+      const doubts = (kindsOf[at] ?? []).flatMap((kind) => {
+        const doubt = failures.get(groupKindKey(kind));
+        return doubt === undefined ? [] : { kind, doubt };
+      });
+      return { owner, objects: objects.flat().filter(isActive), doubts };
     }),
   );
 }

@@ -1,4 +1,4 @@
-// Reads PersistentVolumeClaims, custom resources and CRDs, and follows their owner references upwards.
+// Reads objects such as PersistentVolumeClaims, custom resources and CRDs, and follows their owner references upwards.
 import { throwIfAborted, withTimeout } from "../../base/async/index.ts";
 import { isKeelsonError, messageOf } from "../../base/errors/index.ts";
 import type { ApiResource, KubeClient } from "../../kubernetes/client/index.ts";
@@ -113,6 +113,22 @@ export class OwnerGraph {
     const kinds = served.filter(({ namespaced }) => namespaced || scope === "");
     const resources = (await Promise.all(kinds.map((kind) => owned(kind, isFinalized)))).flat();
     return { resources, definitions, objects: walk.seen, doubt: walk.doubt };
+  }
+
+  /** The objects of these kinds in a namespace that have an owner. Only a failed list of such a kind is a doubt. */
+  async ownedOf(
+    scope: string,
+    kinds: readonly GroupKind[],
+  ): Promise<Pick<ClaimsWithOwners, "objects" | "doubt"> & { readonly owned: readonly Dependent[] }> {
+    const walk: Walk = { scope, seen: new Map(), lists: new Map() };
+    const lists = await Promise.all(kinds.map(async (kind) => ({ kind, ...(await this.#list(walk, kind)) })));
+    const { doubt } = walk;
+    const visits = lists.flatMap(({ kind, objects }) =>
+      [...(objects?.values() ?? [])]
+        .filter((each) => each.ownerReferences?.length && !isGoing(each))
+        .map((each) => this.#visit(walk, kind, each)),
+    );
+    return { owned: await Promise.all(visits), objects: walk.seen, doubt };
   }
 
   /** Those of these CRDs that have a resource, by key. */

@@ -15,6 +15,7 @@ import { findNeeds, type Need, type SetObject } from "./needs.ts";
 import { claimsOfSome, type OwnedClaims } from "./owned-claims.ts";
 import { isNamedByPods, Rollouts } from "./rollouts.ts";
 import { contentNeeds } from "./secret-content.ts";
+import { Starts } from "./starts.ts";
 
 /** The API requests that {@link ClusterReads} sends. */
 export interface Requests {
@@ -26,6 +27,8 @@ export interface Requests {
   ): Promise<Obstacle | undefined>;
   /** Finds the set's objects that depend on the objects in `toRemove`. Default: no dependencies. */
   readonly needsOf?: ((toRemove: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
+  /** Default: a ready workload is healthy. */
+  readonly starts?: Pick<Starts, "read" | "whyStarting"> | undefined;
   /** See `claimsOfSome`. Default: no object owns a claim. */
   readonly claimsOf?: (
     objects: Parameters<typeof claimsOfSome>[1],
@@ -96,6 +99,7 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
           return (await Promise.all([needs, content, accessNeeds(cluster, toRemove, signal)])).flat();
         }
       : undefined,
+    starts: new Starts(cluster),
     claimsOf: (some, signal) => claimsOfSome(cluster, some, signal),
     dependentsOf: hasSource ? (deleted, signal) => dependentsOf(cluster, deleted, signal) : undefined,
   };

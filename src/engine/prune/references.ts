@@ -10,14 +10,19 @@ import {
 } from "../../kubernetes/object/index.ts";
 import { isContainer } from "./contents.ts";
 
-/** A string that may be the name of an object. `kind` is set if its field says which kind. */
+/** A string that may be the name of an object. `kind` is set if it stands beside one. */
 interface Reference {
   readonly name: string;
+  /** The field that has the string, or that has an object with this `name`. */
+  readonly field: string;
   readonly kind: string | undefined;
   readonly namespace: string | undefined;
 }
 
-/** The kind that a field names, with a string or with an object that has a `name`. */
+/** Objects that may be named, by their name. */
+export type Targets = ReadonlyMap<string, readonly ObjectRef[]>;
+
+/** The fields of a custom resource that are known to name only one kind. */
 const KIND_OF_FIELD: ReadonlyMap<string, string> = new Map(
   Object.entries({
     Secret: ["secretName", "secretRef", "secretKeyRef", "imagePullSecrets"],
@@ -30,14 +35,11 @@ const KIND_OF_FIELD: ReadonlyMap<string, string> = new Map(
     IngressClass: ["ingressClassName"],
   }).flatMap(([kind, fields]) => fields.map((field) => [field, kind] as const)),
 );
-/** A custom resource may use these fields for something else. */
-const KIND_OF_BUILT_IN_FIELD: ReadonlyMap<string, string> = new Map([
-  ...KIND_OF_FIELD,
-  ["service", "Service"],
-  ["serviceName", "Service"],
-  ["secret", "Secret"],
-  ["secrets", "Secret"],
+/** Kubernetes names a reference after its kind, apart from these. */
+const SHORT_FIELDS: ReadonlyMap<string, string> = new Map([
+  ["claimName", "PersistentVolumeClaim"],
   ["volumeName", "PersistentVolume"],
+  ["driver", "CSIDriver"],
 ]);
 /** Fields that describe or select, and name no object. */
 const NO_REFERENCES: ReadonlySet<string> = new Set([
@@ -62,60 +64,89 @@ export function staysIfNamed(kind: GroupKind): boolean {
   return !isContainer(kind) && !/(?:Role|Binding|Policy|WebhookConfiguration)$|^APIService$/.test(kind.kind);
 }
 
+/** Indexes objects, so that the cost of a search depends only on the object that is searched. */
+export function targetsOf(refs: readonly ObjectRef[]): Targets {
+  return Map.groupBy(refs, ({ name }) => name);
+}
+
 /**
- * Returns a function that tells whether `object` names another one. In a built-in kind only the known fields count. No convention
+ * Those `targets` that `object` names. In a built-in kind, a field counts if it is called after the target's kind. No convention
  * says which fields of a custom resource are references, so each string counts, unless its field names another kind. An object of
  * another namespace is named only together with that namespace.
  */
-export function namesIn(object: unknown, ref: ObjectRef): (target: ObjectRef) => boolean {
+export function namedIn(object: unknown, ref: ObjectRef, targets: Targets): readonly ObjectRef[] {
   const isCustom = isDefinedByCrd(ref);
-  const references = [...referencesIn(object, "", isCustom ? KIND_OF_FIELD : KIND_OF_BUILT_IN_FIELD)];
-  const byName = Map.groupBy(
-    references.filter(({ kind }) => isCustom || kind !== undefined),
-    ({ name }) => name,
-  );
-  return ({ kind, namespace, name }) => {
-    const fits = (each: Reference): boolean => (each.kind ?? kind) === kind;
-    const isReachable = (each: Reference): boolean =>
-      namespace === "" ||
-      (each.namespace === undefined
-        ? [namespace, ""].includes(ref.namespace) || byName.has(namespace)
-        : each.namespace === namespace);
-    const isNamed = byName.get(name)?.some((each) => fits(each) && isReachable(each));
-    return isNamed === true || byName.get(`${namespace}/${name}`)?.some(fits) === true;
+  const references = [...referencesIn(object, "")];
+  const texts = new Set(isCustom ? references.map(({ name }) => name) : []);
+  const fits = ({ kind, field }: Reference, target: ObjectRef): boolean =>
+    isCustom
+      ? (kind ?? KIND_OF_FIELD.get(field) ?? target.kind) === target.kind
+      : isBuiltInReference({ kind, field }, target);
+  const isReachable = (each: Reference, { namespace }: ObjectRef): boolean => {
+    if (namespace === "") return true;
+    if (each.namespace !== undefined) return each.namespace === namespace;
+    return [namespace, ""].includes(ref.namespace) || texts.has(namespace);
   };
+  return references.flatMap((each) =>
+    candidatesFor(each.name, targets, (target) => isReachable(each, target)).filter((target) => fits(each, target)),
+  );
+}
+
+/** As in `nodeStageSecretRef` or `provisioner-secret-name`. The kind of a `paramRef` is in its policy. */
+function isBuiltInReference({ kind, field }: Pick<Reference, "kind" | "field">, target: ObjectRef): boolean {
+  // A `claimRef` only reserves a volume for a claim.
+  if (field === "claimRef") return false;
+  const known = kind ?? SHORT_FIELDS.get(field);
+  if (known !== undefined) return known === target.kind;
+  if (field === "paramRef") return target.kind === "ConfigMap" || target.kind === "Secret" || isDefinedByCrd(target);
+  const stem = field.toLowerCase().replace(/-?name$|(?:key)?ref$/, "");
+  return [target.kind, `${target.kind}s`].some((each) => stem.endsWith(each.toLowerCase()));
 }
 
 /**
- * Like {@link namesIn}, but every string outside `metadata` and `status` counts. Use it for the credentials of a removed custom
+ * Like {@link namedIn}, but every string outside `metadata` and `status` counts. Use it for the credentials of a removed custom
  * resource: they stay only as long as that resource, so a word that is equal by chance costs little.
  */
-export function mentionedIn(resource: unknown, ref: ObjectRef): (target: ObjectRef) => boolean {
+export function mentionedIn(resource: unknown, ref: ObjectRef, targets: Targets): readonly ObjectRef[] {
   const { apiVersion: _version, kind: _kind, metadata: _metadata, status: _status, ...content } = Object(resource);
-  const texts = new Set(leavesOf(content).map(({ value }) => value));
-  const isReachable = (namespace: string): boolean => [namespace, ""].includes(ref.namespace) || texts.has(namespace);
-  return ({ namespace, name }) => (texts.has(name) && isReachable(namespace)) || texts.has(`${namespace}/${name}`);
+  const texts = new Set(leavesOf(content).flatMap(({ value }) => (typeof value === "string" ? value : [])));
+  const isReachable = ({ namespace }: ObjectRef): boolean =>
+    [namespace, ""].includes(ref.namespace) || texts.has(namespace);
+  return [...texts].flatMap((text) => candidatesFor(text, targets, isReachable));
 }
 
-function* referencesIn(value: unknown, field: string, kinds: ReadonlyMap<string, string>): Iterable<Reference> {
-  if (typeof value === "string") yield { name: value, kind: kinds.get(field), namespace: undefined };
-  else if (Array.isArray(value)) for (const item of value) yield* referencesIn(item, field, kinds);
-  else if (isJsonObject(value) && value.optional !== true) yield* referencesInFields(value, field, kinds);
+/** The targets for a text, which is a name or `NAMESPACE/NAME`. */
+function candidatesFor(
+  text: string,
+  targets: Targets,
+  isReachable: (target: ObjectRef) => boolean,
+): readonly ObjectRef[] {
+  const at = text.indexOf("/");
+  const named = targets.get(text.slice(at + 1)) ?? [];
+  return named.filter((target) => (at < 0 ? isReachable(target) : target.namespace === text.slice(0, at)));
 }
 
-function* referencesInFields(
-  object: JsonObject,
-  field: string,
-  kinds: ReadonlyMap<string, string>,
-): Iterable<Reference> {
+function* referencesIn(value: unknown, field: string, namespace?: string): Iterable<Reference> {
+  if (typeof value === "string") yield { name: value, field, kind: undefined, namespace };
+  else if (Array.isArray(value)) for (const item of value) yield* referencesIn(item, field);
+  else if (isJsonObject(value) && value.optional !== true) yield* referencesInFields(value, field);
+}
+
+function* referencesInFields(object: JsonObject, field: string): Iterable<Reference> {
   const namespace = textOf(object, "namespace");
   for (const [key, value] of Object.entries(object)) {
     if (key === "name" && typeof value === "string") {
-      if (!OWN_NAMES.has(field)) yield { name: value, kind: textOf(object, "kind") ?? kinds.get(field), namespace };
+      if (!OWN_NAMES.has(field)) yield { name: value, field, kind: textOf(object, "kind"), namespace };
     } else if (key === "namespace" && typeof value === "string" && !("name" in object))
-      yield { name: value, kind: "Namespace", namespace: undefined };
-    else if (!NO_REFERENCES.has(key)) yield* referencesIn(value, key, kinds);
+      yield { name: value, field: key, kind: "Namespace", namespace: undefined };
+    else if (!NO_REFERENCES.has(key)) yield* referencesIn(value, key, namespaceBeside(object, key));
   }
+}
+
+/** The parameters of a StorageClass have pairs such as `…-secret-name` and `…-secret-namespace`. A template fits any namespace. */
+function namespaceBeside(object: JsonObject, key: string): string | undefined {
+  const namespace = key.endsWith("-name") ? textOf(object, `${key}space`) : undefined;
+  return namespace?.includes("$") ? undefined : namespace;
 }
 
 function textOf(object: JsonObject, field: string): string | undefined {

@@ -124,7 +124,7 @@ export class RemovalJudge {
   async finalCheckOf(key: string, signal: AbortSignal): Promise<Removal | undefined> {
     const removal = this.removalOf(key);
     const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? objectToRemove(removal) : undefined;
-    if (due !== undefined) await this.#reads.beforeDeleting(due, signal);
+    if (due !== undefined) await this.#beforeDeleting(due, signal);
     const { verdicts } = this.#ports;
     const scan = async (): Promise<void> => {
       await verdicts.scanNow?.(signal);
@@ -146,7 +146,7 @@ export class RemovalJudge {
   async checkContents(signal: AbortSignal): Promise<void> {
     const toRemove = [...this.judge().values()].flatMap((each) => objectToRemove(each) ?? []);
     if (toRemove.length > 0 && this.#ports.verdicts.isSettling !== true)
-      await Promise.all(toRemove.map((live) => this.#reads.beforeDeleting(live, signal)));
+      await Promise.all(toRemove.map((live) => this.#beforeDeleting(live, signal)));
     for (const each of this.judge().values()) if (isConfirmable(each)) await this.explainHold(each.live.key, signal);
   }
 
@@ -251,6 +251,20 @@ export class RemovalJudge {
     return this.#memory.state({ isComplete, isUnavailable });
   }
 
+  /** Also reads the Pods of the successors that a deletion may have to wait for. Objects of one change share that read. */
+  async #beforeDeleting(due: LiveRecord, signal: AbortSignal): Promise<void> {
+    const { verdicts, objects, requests } = this.#ports;
+    await this.#reads.beforeDeleting(due, signal);
+    const { successors = [], addon, change } = verdicts.of(due);
+    if (successors.length === 0) return;
+    await this.#checks.run(`starts ${addon} ${change}`, signal, async () => {
+      if (!candidatesIn(this.#ports).some(({ pods }) => pods?.ready)) return;
+      const rows = successors.flatMap((key) => objects.get(key) ?? []);
+      await Promise.all(rows.map((row) => requests.starts?.read(row, signal)));
+      if (rows.some((row) => requests.starts?.whyStarting(row) !== undefined)) this.#forget();
+    });
+  }
+
   #current(): ReadonlyMap<string, Removal> {
     const known = this.#judgement;
     const isValid = known?.generation === this.#ports.objects.generation && this.#ports.clock.monotonic() < known.until;
@@ -268,7 +282,11 @@ export class RemovalJudge {
       isOff: prune.isOff || !this.#isOn,
       isInitialSearch: this.#isInitialSearch,
     };
-    return factsOf(this.#ports, { ...this.#reads.facts, ...switches, pausedUntil: this.#pausedUntil });
+    return factsOf(
+      this.#ports,
+      { ...this.#reads.facts, ...switches, pausedUntil: this.#pausedUntil },
+      this.#ports.requests.starts,
+    );
   }
 }
 

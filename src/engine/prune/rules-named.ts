@@ -19,10 +19,7 @@ export const NAMED_RULES: readonly Rule[] = [
   {
     name: "still-needed",
     alsoNamed: ["in-pod-template", "named-by-held", "backend"],
-    doc: [
-      "A remaining object of the set [names it](#named-objects), or a live object that such an object owns.",
-      "deleted when none names it (held or leftover)",
-    ],
+    doc: ["A remaining object [names it](#named-objects).", "deleted when none names it (held or leftover)"],
     findAll: ofRemaining,
   },
   { name: "named-by-held", findAll: ofRemoved },
@@ -41,7 +38,8 @@ function nameOf({ by, via }: Naming): string {
 
 /** The word may be equal by chance, so the object is a leftover, which fails no commit. */
 function whileNamed(need: Naming, facts: PruneFacts): Found {
-  const message = `${nameOf(need)} ${need.doubt === undefined ? "names it" : `may name it: ${need.doubt}`}`;
+  const named = need.through === undefined ? "it" : `${describeRef(parseRefKey(need.through))}, which it owns`;
+  const message = `${nameOf(need)} ${need.doubt === undefined ? `names ${named}` : `may name it: ${need.doubt}`}`;
   const until = need.doubt === undefined ? "nothing names it" : "a later check finds that it does not";
   return needed({ message, until, isLeftOver: true, about: need.by, subject: need.by }, facts);
 }
@@ -64,16 +62,18 @@ function* ofRemaining(batch: Batch, facts: PruneFacts): Findings {
 
 function* ofRemoved(batch: Batch, facts: PruneFacts): Findings {
   const namings = namingsIn(facts).filter(({ by }) => !facts.desired.objects.has(by));
+  const namedBy = Map.groupBy(namings, ({ by }) => by);
+  const terminating = new Map(facts.leaving?.map((live) => [live.key, live]));
   const waits: (readonly [string, Found])[] = [];
   for (const need of namings) {
     const user = batch.get(need.by);
-    const leaving = user?.live ?? facts.leaving?.find(({ key }) => key === need.by);
+    const leaving = user?.live ?? terminating.get(need.by);
     for (const key of need.named) {
       const target = batch.get(key);
       if (target === undefined || leaving === undefined || target.goesFirst === true) continue;
       const found = user && !batch.isDeleting(need.by) ? besideHeld(need, { user, target, batch }, facts) : undefined;
       if (found !== undefined) yield [key, found];
-      else if (isAwaited(leaving, target.live, namings, facts) && (user === undefined || batch.isDeleting(need.by)))
+      else if (isAwaited(leaving, target.live, namedBy, facts) && (user === undefined || batch.isDeleting(need.by)))
         waits.push([key, untilGone(need, leaving, facts)]);
     }
   }
@@ -112,12 +112,17 @@ function besideHeld(
 }
 
 /** Whether the controller of a resource that is being deleted may need the object, and waiting for it cannot deadlock. */
-function isAwaited(user: LiveRecord, target: LiveRecord, namings: readonly Naming[], facts: PruneFacts): boolean {
+function isAwaited(
+  user: LiveRecord,
+  target: LiveRecord,
+  namedBy: ReadonlyMap<string, readonly Naming[]>,
+  facts: PruneFacts,
+): boolean {
   if (facts.isExecuting !== true || user.finalizers === undefined) return false;
   if (user.terminating !== undefined) return true;
   const reached = new Set([target.key]);
   for (const key of reached)
-    for (const { by, named } of namings) if (by === key) for (const each of named) reached.add(each);
+    for (const { named } of namedBy.get(key) ?? []) for (const each of named) reached.add(each);
   return !reached.has(user.key) && !isDeletedBefore(target, user, facts);
 }
 
@@ -166,7 +171,28 @@ export function* callersOf(
   }
 }
 
+/** A CSIDriver that is in use stays, with what its package has removed together with it. */
+function* drivers(batch: Batch, facts: PruneFacts): Findings {
+  for (const need of facts.needs ?? []) {
+    const driver = batch.get(need.by);
+    if (need.kind !== "driver" || driver === undefined || batch.outcomeOf(need.by)?.primary?.effect === "orphan")
+      continue;
+    const name = describeRef(driver.live.ref);
+    const message =
+      need.user === undefined
+        ? `a volume may use ${name}: ${need.doubt}`
+        : `${describeRef(parseRefKey(need.user))} uses ${name}`;
+    const found = needed({ message, until: `no volume uses ${name}`, subject: need.by }, facts);
+    const isRest = ({ live, change, isAddonPresent }: Removed): boolean =>
+      live.package !== undefined &&
+      live.package === driver.live.package &&
+      (change === driver.change || isAddonPresent !== true);
+    for (const { live } of [driver, ...batch.objects.filter(isRest)]) yield [live.key, found];
+  }
+}
+
 function* backends(batch: Batch, facts: PruneFacts): Findings {
+  yield* drivers(batch, facts);
   for (const [caller, objects] of callersOf(batch, facts)) {
     const error = facts.errorOf?.(caller);
     if (error === undefined && batch.isDeleting(caller)) continue;

@@ -11,8 +11,8 @@ const RECHECK_MS = 1_000;
 export const SUCCESSOR_RULE: Rule = {
   name: "successor-not-ready",
   doc: [
-    "It is a workload with a ready Pod, or was removed with one, and a workload that the same change has created or changed [is not ready](#successors).",
-    "deleted when that is ready (held after five minutes)",
+    "It is a workload with a ready Pod, or was removed with one, and a workload that the same change has created or changed [is not healthy](#successors).",
+    "deleted when that is healthy (held after five minutes)",
   ],
   findAll: untilSucceeded,
 };

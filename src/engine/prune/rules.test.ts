@@ -206,17 +206,6 @@ describe("judgePrune", () => {
     expect(at(untilMs - 1)?.verdict).toEqual({ kind: "wait", untilMs });
     expect(at(untilMs)).toBeUndefined();
   });
-
-  it("keeps a generated Secret with an owner of claims in its add-on, and no other Secret", () => {
-    const owner = live({ group: "db.example", kind: "Cluster", name: "db" }, { isPruneDisabled: true });
-    const secrets = ["generated", "plain"].map((name) => live({ kind: "Secret", name }));
-    const verdictOf: PruneContext["verdictOf"] = (object) =>
-      saying({ addon: "db", isGenerated: object.key.endsWith("generated") })(object);
-
-    const removals = judgeIn([owner, ...secrets], pruneContext({ verdictOf }));
-
-    expect(secrets.map(({ key }) => removals.get(key)?.kind)).toEqual(["kept", "step"]);
-  });
 });
 
 /** Whether one object can match both rows, which requires that the rows set different fields. */

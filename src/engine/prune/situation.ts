@@ -4,6 +4,7 @@ import type { PrunePolicy } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
 import type { PruneFacts, Rollout } from "./facts.ts";
+import type { Requests } from "./reads.ts";
 import type { RemovalVerdicts } from "./verdicts.ts";
 
 /** The parts of the engine from which the inputs of the prune rules are collected. */
@@ -21,7 +22,7 @@ type GivenFacts = Required<
   Pick<PruneFacts, "pausedUntil">;
 
 /** Collects the inputs for one run of the prune rules. */
-export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
+export function factsOf(situation: Situation, given: GivenFacts, starts: Requests["starts"]): PruneFacts {
   const { clock, objects, prune, verdicts } = situation;
   const uids = new Set<string>();
   for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);
@@ -40,7 +41,10 @@ export function factsOf(situation: Situation, given: GivenFacts): PruneFacts {
       const failure = objects.get(key)?.failure;
       return failure?.isQuick === false ? failure.error.message : undefined;
     },
-    rolloutOf: (key) => rolloutOf(objects.get(key), given.isExecuting),
+    rolloutOf: (key) => {
+      const rollout = rolloutOf(objects.get(key), given.isExecuting);
+      return rollout && { ...rollout, unready: rollout.unready ?? starts?.whyStarting(objects.get(key)) };
+    },
     wallNow: clock.now(),
     now: clock.monotonic(),
     dataSettleMs: prune.dataSettleMs,

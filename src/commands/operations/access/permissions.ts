@@ -6,9 +6,13 @@ import {
   type DesiredObject,
   type DesiredSet,
   declaredCount,
+  driverUserKinds,
+  isDriver,
   isNamedByPods,
+  PRODUCT_KINDS,
   ROLLOUT_KINDS,
 } from "../../../engine/index.ts";
+import { treeOf } from "../../../kubernetes/manifest/index.ts";
 import {
   fieldOf,
   type GroupKind,
@@ -81,6 +85,8 @@ export async function computePermissions(input: PermissionsInput): Promise<reado
     ...trialPermissions(input, place),
     ...claimPermissions(input),
     ...dependentPermissions(input, place),
+    ...driverPermissions(input),
+    ...productPermissions(input, place),
     ...storageClassPermissions(input),
     ...autoscalerPermissions(input),
     ...podPermissions(input, place),
@@ -164,6 +170,31 @@ function claimPermissions({ desired, hooks = [] }: PermissionsInput): readonly P
     ...(custom.some(({ namespace }) => namespace === "") ? [{ group: "", resource: "namespaces" }] : []),
   ];
   return listed.flatMap((resource) => permissionsTo(resource, "", ["list"]));
+}
+
+/** Before it deletes a CSIDriver or its package, Keelson looks for the volumes that use it. */
+function driverPermissions({ desired }: PermissionsInput): readonly Permission[] {
+  const drivers = [...desired.objects.values()].filter(({ ref, mode }) => isDriver(ref) && mode === "Reconcile");
+  return drivers
+    .flatMap(({ manifest }) => driverUserKinds(treeOf(manifest)))
+    .flatMap((kind) => permissionsTo(kind, "", ["list"]));
+}
+
+/** Before it deletes a custom resource, Keelson looks for what that owns beside the declared objects. */
+function productPermissions(
+  { desired }: PermissionsInput,
+  place: (namespace: string) => string,
+): readonly Permission[] {
+  const all = [...desired.objects.values()];
+  const scopes = new Set(
+    all.flatMap(({ ref, mode }) => (isDefinedByCrd(ref) && mode === "Reconcile" ? ref.namespace : [])),
+  );
+  const namespaces = new Set(
+    all.map(({ ref }) => ref.namespace).filter((each) => each !== "" && (scopes.has(each) || scopes.has(""))),
+  );
+  return [...namespaces].flatMap((namespace) =>
+    PRODUCT_KINDS.flatMap((kind) => permissionsTo(kind, place(namespace), ["list"])),
+  );
 }
 
 /** The StorageClass of a pending claim tells whether that claim only waits for its first consumer. */

@@ -1,0 +1,149 @@
+// What a remaining object needs is not deleted. The tests play the controllers and the kubelet.
+import { describe, expect, it } from "vitest";
+import {
+  config,
+  type Manifest,
+  object,
+  resource,
+  running,
+  secret,
+  service,
+  template,
+  withMetadata,
+  workload,
+} from "./package.case.ts";
+
+/** No Pod is admitted without it. */
+const ACCOUNT = object("v1", "ServiceAccount", "default");
+
+const storageClass = (parameters: object): Manifest =>
+  object("storage.k8s.io/v1", "StorageClass", "fast", { provisioner: "disk.test", parameters });
+const volume = (csi: object): Manifest =>
+  object("v1", "PersistentVolume", "disk", {
+    spec: {
+      capacity: { storage: "1Gi" },
+      accessModes: ["ReadWriteOnce"],
+      csi: { driver: "disk.test", volumeHandle: "h", ...csi },
+    },
+  });
+const inline = (csi: object): object => ({ volumes: [{ name: "v", csi: { driver: "disk.test", ...csi } }] });
+
+describe("a removed object beside a built-in kind", () => {
+  const SECRET = "csi.storage.k8s.io/provisioner-secret";
+  const ofClass = (namespace: string) => storageClass({ [`${SECRET}-name`]: "x", [`${SECRET}-namespace`]: namespace });
+  const binding = object("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicyBinding", "b", {
+    spec: {
+      policyName: "p",
+      validationActions: ["Deny"],
+      paramRef: { name: "x", namespace: "default", parameterNotFoundAction: "Deny" },
+    },
+  });
+
+  it.each<[string, Manifest, Manifest, string]>([
+    ["a StorageClass's Secret", ofClass("default"), secret("x"), "x"],
+    ["a volume's Secret", volume({ nodeStageSecretRef: { name: "x", namespace: "default" } }), secret("x"), "x"],
+    ["a binding's parameters", binding, config("x"), "x"],
+    [
+      "a Pod's SecretProviderClass",
+      workload("w", inline({ volumeAttributes: { secretProviderClass: "x" } })),
+      resource("SecretProviderClass", "x"),
+      "x",
+    ],
+    ["a Secret of another namespace", ofClass("other"), secret("x"), ""],
+    ["another kind", ofClass("default"), config("x"), ""],
+    ["a word that is equal by chance", storageClass({ type: "x" }), secret("x"), ""],
+    [
+      "the name of a container",
+      workload("w", { containers: [{ name: "x", image: "x", args: ["x"] }] }),
+      service("x"),
+      "",
+    ],
+  ])("that names %s leaves %#", async (_, user, named, expected) => {
+    const { release, left } = await running([user, named], ["SecretProviderClass"]);
+
+    expect(await release([user])).toMatchObject({ code: 0 });
+
+    expect(await left(named)).toBe(expected);
+  });
+});
+
+describe("a removed resource that owns a Secret", () => {
+  const source = (name: string, target = "db") => resource("Source", name, { target: { name: target } });
+  const reader = (secretRef: object) =>
+    workload("w", { containers: [{ name: "c", image: "a:1", envFrom: [{ secretRef }] }] });
+  const required = reader({ name: "db" });
+
+  it.each<[string, readonly Manifest[], string]>([
+    ["a workload reads it", [required], "old"],
+    ["a successor makes another one", [required, source("new", "other")], "old"],
+    ["another resource names it", [resource("Pool", "p", { secretName: "db" })], "old"],
+    ["a successor makes it again", [required, source("new")], ""],
+    ["it is optional", [reader({ name: "db", optional: true })], ""],
+    ["nothing reads it", [workload("w")], ""],
+  ])("leaves %# if %s", async (_, next, expected) => {
+    const { release, createOwned, left } = await running([source("old"), required], ["Source", "Pool"]);
+    await createOwned(secret("db"), source("old"));
+
+    const { out } = await release(next);
+
+    expect(await left(source("old"))).toBe(expected);
+    expect(out.includes("names Secret default/db, which it owns")).toBe(expected !== "");
+  });
+});
+
+describe("a removed CSIDriver", () => {
+  const driver = object("storage.k8s.io/v1", "CSIDriver", "disk.test", {
+    spec: { volumeLifecycleModes: ["Persistent", "Ephemeral"] },
+  });
+  const all = [driver, workload("plugin", {}, "DaemonSet"), config("settings")];
+
+  it.each<[string, Manifest, string]>([
+    ["a PersistentVolume", volume({}), "disk.test plugin settings"],
+    [
+      "a Pod's inline volume",
+      object("v1", "Pod", "p", { spec: { containers: [{ name: "c", image: "a:1" }], ...inline({}) } }),
+      "disk.test plugin settings",
+    ],
+    ["a volume of another driver", volume({ driver: "other.test" }), ""],
+  ])("beside %s leaves %#", async (_, user, expected) => {
+    const { release, create, left, confirm } = await running(all);
+    await create(ACCOUNT);
+    await create(user);
+
+    await release([]);
+    expect(await left(...all)).toBe(expected);
+
+    await confirm();
+    expect(await left(...all)).toBe("");
+  });
+});
+
+describe("a predecessor whose successor is ready", () => {
+  const ago = (seconds: number): string => new Date(Date.now() - seconds * 1_000).toISOString().replace(/\.\d+/, "");
+
+  it.each([
+    ["has only just started", { ready: -60, started: -60 }, "old beside"],
+    ["has only just restarted", { ready: 60, started: -60 }, "old beside"],
+    ["has been ready for a minute", { ready: 60, started: 60 }, ""],
+  ])("with a Pod that %s leaves %#", async (_, { ready, started }, expected) => {
+    const old = [workload("old", {}, "DaemonSet"), config("beside")] as const;
+    const next = workload("new", {}, "DaemonSet");
+    const { release, setReady, left, run, create, patch } = await running(old);
+    await setReady(old[0]);
+    await release([next]);
+    const pod = withMetadata(object("v1", "Pod", "p", template("new", {})), { name: "p" });
+    await create(ACCOUNT);
+    await create(pod);
+    const status = {
+      conditions: [{ type: "Ready", status: "True", lastTransitionTime: ago(ready) }],
+      containerStatuses: [{ name: "c", state: { running: { startedAt: ago(started) } } }],
+    };
+    await patch(pod, { status }, { subresource: "/status" });
+    await setReady(next);
+
+    const { out } = await run("apply DIR");
+
+    expect(await left(...old)).toBe(expected);
+    expect(out.includes("none of its Pods has been ready for 10s")).toBe(expected !== "");
+  });
+});
