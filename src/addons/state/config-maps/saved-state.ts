@@ -68,7 +68,17 @@ const SAVED_STATE: v.GenericSchema<SavedState> = v.object({
   webhooks: v.exactOptional(
     v.array(v.object({ key: v.string(), backends: TEXTS, retry: v.exactOptional(v.number()) })),
   ),
-  counts: v.exactOptional(v.array(v.object({ key: v.string(), uid: v.string(), count: INTEGER, declared: INTEGER }))),
+  counts: v.exactOptional(
+    v.array(
+      v.object({
+        key: v.string(),
+        uid: v.string(),
+        count: INTEGER,
+        declared: INTEGER,
+        isOfController: v.exactOptional(v.boolean()),
+      }),
+    ),
+  ),
   isSearched: FLAG,
   spentConfirmation: v.optional(v.number()),
   missing: v.object({
