@@ -7,7 +7,6 @@ import { applyObject } from "./actions/apply.ts";
 import { deleteObject, releaseObject } from "./actions/delete.ts";
 import { ensureObject, relabelObject } from "./actions/ensure.ts";
 import { HeldChange, HeldScaleDown, heldChangeOf } from "./actions/held-change.ts";
-import { isOfScale } from "./actions/scale-down.ts";
 import type { Change, Executed } from "./change-set.ts";
 import { changedFields } from "./changed-fields.ts";
 import { type Cluster, targetOf } from "./cluster.ts";
@@ -109,7 +108,7 @@ export class Worker {
       if (lifted !== undefined) return this.#onLifted(step, lifted, started);
       const held = await heldChangeOf(this.#led, step, term);
       if (held !== undefined && !this.#ports.judge.isConfirmed(held.digest)) {
-        if (held instanceof HeldScaleDown) await this.#applyWithoutScale(step, started, term);
+        if (held instanceof HeldScaleDown) await this.#applyWithoutScale(step, held, { started, term });
         throw held;
       }
       const executed = await executeStep(this.#led, step, term);
@@ -130,10 +129,14 @@ export class Worker {
     this.#options.listener.onStatus();
   }
 
-  /** Writes all of a StatefulSet but its count. The result is no baseline, so the object stays out of sync. */
-  async #applyWithoutScale(step: Step, started: number, term: AbortSignal): Promise<void> {
+  /** Writes all of an object but its count. The result is no baseline, so the object stays out of sync. */
+  async #applyWithoutScale(
+    step: Step,
+    { holds }: HeldScaleDown,
+    { started, term }: { readonly started: number; readonly term: AbortSignal },
+  ): Promise<void> {
     if (step.kind !== "apply" && step.kind !== "create") return;
-    const drift = step.reason.kind === "drifted" ? step.reason.fields.filter((field) => !isOfScale(field)) : undefined;
+    const drift = step.reason.kind === "drifted" ? step.reason.fields.filter((field) => !holds(field)) : undefined;
     if (step.kind === "apply" && step.live.applied === step.desired.digest && drift?.length === 0) return;
     const rest: Step = { ...step, keepsScale: true, ...(drift && { reason: { kind: "drifted", fields: drift } }) };
     const executed = await executeStep(this.#led, rest, term);
@@ -142,7 +145,7 @@ export class Worker {
     if (executed.outcome === "unchanged") return;
     if (drift !== undefined) this.#noteRepair(rest, drift);
     this.#ports.objects.forgetFormer(step.key);
-    this.#ports.onChange({ ...change, fields: change.fields.filter((field) => !isOfScale(field)) });
+    this.#ports.onChange({ ...change, fields: change.fields.filter((field) => !holds(field)) });
   }
 
   /** The next action for an object, if any. Before returning a delete or an orphaning, runs the prune rules once more. */

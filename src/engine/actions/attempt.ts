@@ -6,7 +6,6 @@ import {
   equalJson,
   type FieldSet,
   giveUpPatch,
-  isJsonObject,
   type JsonPatch,
   type KubeObject,
   stringifyJson,
@@ -15,7 +14,7 @@ import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, ignoresFields, initialTree, treeInsteadOf, treeOnto } from "../desired-tree.ts";
 import { countToKeep } from "../filled/read-autoscalers.ts";
-import { SCALED } from "../filled/replicas.ts";
+import { countIn, countPathOf, hasScaleSubresource, SCALED } from "../filled/replicas.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 import { rejectIfHeadless } from "./headless.ts";
 import { judgingImmutability } from "./immutability.ts";
@@ -82,7 +81,8 @@ async function buildOnto(attempt: Attempt, live: KubeObject): Promise<void> {
   requireSame(attempt, live);
   const scaling = step.kind === "apply" ? step.scaling : undefined;
   const onto = { identity, isAdopted, count: await countToKeep(client, { live, desired, identity, scaling }, signal) };
-  const scaled = (tree: KubeObject): KubeObject => (step.keepsScale === true ? withLiveScale(tree, live) : tree);
+  const scaled = (tree: KubeObject): KubeObject =>
+    step.keepsScale === true ? withLiveScale(tree, live, desired) : tree;
   attempt.tree = scaled(treeOnto(live, desired, onto));
   attempt.replacement = () => scaled(treeInsteadOf(live, desired, onto));
 }
@@ -103,7 +103,7 @@ export async function sendTree(attempt: Attempt, onto?: KubeObject["metadata"]):
 
 /**
  * Removes some fields from our managedFields entry, so that an apply that omits them does not delete them. The fields are
- * those in `keelson.dev/ignore-fields`, and `spec.replicas` if the manifest omits it. Returns the object if it was patched.
+ * those in `keelson.dev/ignore-fields`, and the count if the manifest omits it. Returns the object if it was patched.
  * If an apply has just set the ignored fields, pass that apply's object as `applied`.
  */
 export async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<KubeObject | undefined> {
@@ -113,11 +113,14 @@ export async function giveUp(attempt: Attempt, applied?: KubeObject): Promise<Ku
     tree,
     isAdopted,
   } = attempt;
-  const omitsReplicas = SCALED.has(tree.kind) && isJsonObject(tree.spec) && tree.spec.replicas === undefined;
+  const countPath = countPathOf(desired);
+  const omitsReplicas =
+    (SCALED.has(tree.kind) || hasScaleSubresource(desired)) && countIn(tree, countPath) === undefined;
   if (!omitsReplicas && !ignoresFields(desired)) return undefined;
   const trees = {
     desired: desiredTree(desired, identity, isAdopted),
     initial: applied ?? initialTree(desired, identity),
+    countPath,
   };
   return patchLive(attempt, (live) => giveUpPatch(live, identity.manager, trees));
 }

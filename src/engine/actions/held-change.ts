@@ -5,6 +5,7 @@ import { describeRef, digestOf } from "../../kubernetes/object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { desiredTree } from "../desired-tree.ts";
+import { countPathOf } from "../filled/replicas.ts";
 import { mayStandForMore } from "../live/finalizers.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Access, grantsAccess, lostAccess } from "../own-access.ts";
@@ -57,18 +58,22 @@ export class HeldChange extends KeelsonError {
   }
 }
 
-/** Holds only the lower count of a StatefulSet. The rest of its manifest is applied: see `ApplyStep.keepsScale`. */
+/** Holds only the lower count of an owner of claims. The rest of its manifest is applied: see `ApplyStep.keepsScale`. */
 export class HeldScaleDown extends HeldChange {
+  /** Whether a field is the count that is held. */
+  readonly holds: (field: { readonly path: string }) => boolean;
+
   constructor(desired: DesiredObject, scaleDown: ScaleDown) {
     const uids = scaleDown.claims.map(({ uid = "" }) => uid).sort();
     super({ desired, uids }, describeScaleDown(scaleDown), "declare the live count in its manifest");
+    this.holds = scaleDown.isUpToOperator ? ({ path }) => path === countPathOf(desired) : isOfScale;
   }
 }
 
-/** Says which claims a write would delete, as a clause about the StatefulSet. */
-export function describeScaleDown({ change, claims, doubt }: ScaleDown): string {
+/** Says which claims a write would delete, as a clause about their owner. */
+export function describeScaleDown({ change, claims, doubt, isUpToOperator }: ScaleDown): string {
   return doubt === undefined
-    ? `${change} deletes ${describeSome(claims.map(({ key }) => key))}`
+    ? `${change} ${isUpToOperator ? "may delete some of" : "deletes"} ${describeSome(claims.map(({ key }) => key))}`
     : `${change} may delete claims: ${doubt}`;
 }
 
@@ -83,12 +88,12 @@ export function isOnlyScaleHeld({
   readonly desired: DesiredObject | undefined;
 }): boolean {
   if (!(failure?.error instanceof HeldScaleDown) || live === undefined) return false;
-  return live.applied === desired?.digest && live.drift.every(isOfScale);
+  return live.applied === desired?.digest && live.drift.every(failure.error.holds);
 }
 
 /**
  * Returns a {@link HeldChange} if the step would lose data or a permission of Keelson. Makes no request unless the step changes a
- * CRD, a NetworkPolicy, a role, a binding, or a StatefulSet with claim templates.
+ * CRD, a NetworkPolicy, a role, a binding, a StatefulSet with claim templates, or a custom resource with a count.
  */
 export async function heldChangeOf(
   cluster: Pick<Cluster, "client" | "identity" | "isInSet">,

@@ -18,6 +18,7 @@ import type { DesiredObject } from "../desired.ts";
 import { bodyOf, desiredTree, initialTree, treeOnto } from "../desired-tree.ts";
 import { countToKeep } from "../filled/read-autoscalers.ts";
 import type { Scaling } from "../filled/replicas.ts";
+import { countPathOf } from "../filled/replicas.ts";
 import { identityFor } from "../set.ts";
 import { handOverOf } from "./hand-over.ts";
 import { rejectIfHeadless } from "./headless.ts";
@@ -77,9 +78,11 @@ export async function previewWrite(
   const taken = migrated(handed, takeoverOf(handed, identity));
   const prepared = migrated(taken, soleOwnershipOf(taken, identity, "change"));
   const count = await countToKeep(client, { live: prepared, desired, identity, scaling }, signal);
+  const countPath = countPathOf(desired);
   const tree = withGivenUp(prepared, manager, {
     desired: treeOnto(prepared, desired, { identity, isAdopted: false, count }),
     initial,
+    countPath,
   });
   const applied = await judgingImmutability(dryRun(tree), { client, desired }, signal);
   rejectIfHeadless(applied, desired);
@@ -88,7 +91,7 @@ export async function previewWrite(
   // A real write has two requests. First, a patch of managedFields takes over fields from other managers. Then the apply
   // drops the taken fields that the manifest lacks. A dry run stores no such patch, so `applied` still has those fields.
   // Remove them here. If there are any, send a second dry run, so that the server fills in their defaults.
-  const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined });
+  const kept = withGivenUp(prepared, manager, { desired: initial ?? tree, initial: undefined, countPath });
   const unmarked = handOver === undefined ? applied : withoutManagerMarks(applied, declared);
   const rest = withoutTakenFields(unmarked, { prepared, kept, manager });
   if (equalJson(migrated(rest, { managedFields: [] }), migrated(applied, { managedFields: [] }))) return rest;

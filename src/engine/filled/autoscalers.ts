@@ -10,6 +10,7 @@ import {
   type Autoscaler,
   autoscaledCount,
   isByAutoscaler,
+  isByController,
   type LastCount,
   type Scale,
   type Scaling,
@@ -99,8 +100,7 @@ export class Autoscalers {
     const autoscalers = [...(answer?.autoscalers ?? []), ...(this.#declared.get(targetId(ref)) ?? [])];
     const scaling = answer && { ...answer, autoscalers, seen: own(workload.seen), saved: own(this.#saved.get(key)) };
     const isKept = scaling !== undefined && autoscaledCount(scale, scaling) === scale.count;
-    if (!scale.isUpgrade && (isKept || isByAutoscaler(scale, [])))
-      workload.seen = { uid, count: scale.count, declared: scale.declared };
+    if (!scale.isUpgrade && (isKept || isByAutoscaler(scale, []))) workload.seen = lastCountOf(scale, uid, scaling);
     const write = writeOf(scale);
     const isNew = workload.answers !== write;
     workload.answers = write;
@@ -229,6 +229,14 @@ export class Autoscalers {
       },
     }).run(signal);
   }
+}
+
+/** A controller's claim outlasts its entry in managedFields, which Keelson takes when it reverts an edit by hand. */
+function lastCountOf(scale: Scale, uid: string, scaling: Scaling | undefined): LastCount {
+  const { autoscalers = [], seen, saved } = scaling ?? {};
+  const wasOfController = (seen ?? saved)?.isOfController === true && !isByAutoscaler(scale, []);
+  const isOfController = autoscalers.length === 0 && (isByController(scale) || wasOfController);
+  return { uid, count: scale.count, declared: scale.declared, ...(isOfController && { isOfController }) };
 }
 
 function deniedFor({ answer, mayBeAutoscaled }: Workload): Scaling["denied"] {

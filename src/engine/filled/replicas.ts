@@ -35,6 +35,8 @@ export interface Scale {
   readonly isAccepted: boolean;
   readonly isUpgrade: boolean;
   readonly isOfPackage: boolean;
+  /** It is a custom resource with a scale subresource. */
+  readonly isCustom: boolean;
 }
 
 /** An object that scales a workload. */
@@ -55,6 +57,8 @@ export interface LastCount {
   readonly count: number;
   /** The manifest's count at that time. */
   readonly declared: number;
+  /** See {@link isByController}. */
+  readonly isOfController?: boolean;
 }
 
 /** What is known about the autoscalers of one workload. */
@@ -75,8 +79,14 @@ type Scalable = Pick<Pair["desired"], "manifest"> & { readonly resource?: ApiRes
 
 const counts = new WeakMap<ManifestObject, { readonly path: string; readonly count: number | undefined }>();
 
-function pathOf({ resource }: Scalable): string {
+/** The field that has the count, such as `spec.replicas`. */
+export function countPathOf({ resource }: Scalable): string {
   return resource?.specReplicasPath?.slice(1) ?? REPLICAS;
+}
+
+/** Whether a manifest is of a custom resource that can be scaled. */
+export function hasScaleSubresource({ resource }: Scalable): boolean {
+  return resource?.specReplicasPath !== undefined;
 }
 
 function unitOf(path: string): readonly string[] {
@@ -86,19 +96,20 @@ function unitOf(path: string): readonly string[] {
 /** The count in a manifest, unless it is ignored. */
 export function declaredCount(desired: Scalable): number | undefined {
   const { manifest } = desired;
-  const path = pathOf(desired);
+  const path = countPathOf(desired);
   if (counts.get(manifest)?.path !== path) counts.set(manifest, { path, count: countIn(treeOf(manifest), path) });
   return counts.get(manifest)?.count;
 }
 
-function countIn(object: KubeObject, path: string): number | undefined {
+/** The number in the field `path`. */
+export function countIn(object: KubeObject, path: string): number | undefined {
   const count = path.split(".").reduce<unknown>(fieldOf, object);
   return typeof count === "number" ? count : undefined;
 }
 
 /** The count of a manifest, for the note of its apply. Another field than `spec.replicas` is named: `spec.shards:2`. */
 export function notedCount(tree: KubeObject, desired: Scalable): string | undefined {
-  const path = pathOf(desired);
+  const path = countPathOf(desired);
   const count = countIn(tree, path);
   if (count === undefined) return SCALED.has(tree.kind) ? "none" : undefined;
   return path === REPLICAS ? String(count) : `${path}:${count}`;
@@ -115,7 +126,7 @@ export function mayBeScaled(live: KubeObject, identity: ObjectIdentity, desired:
   // Without a manifest, the scaled field is not known.
   if (desired === undefined && live.metadata.managedFields?.some(({ subresource }) => subresource === "scale"))
     return true;
-  const path = desired === undefined ? REPLICAS : pathOf(desired);
+  const path = desired === undefined ? REPLICAS : countPathOf(desired);
   if (countIn(live, path) === undefined) return false;
   const isNew = live.metadata.annotations?.[APPLIED_ANNOTATION] === undefined;
   return !isOurs(live, identity, path) || isKept(live, path) || isNew;
@@ -133,7 +144,7 @@ function isKept(live: KubeObject, path: string): boolean {
 /** Undefined if the manifest's count applies in any case: nobody has scaled the workload, or that count has changed. */
 export function scaleOf(pair: Pair): Scale | undefined {
   const { live, desired, identity } = pair;
-  const path = pathOf(desired);
+  const path = countPathOf(desired);
   const count = countIn(live, path);
   const declared = mayBeScaled(live, identity, desired) ? declaredCount(desired) : undefined;
   if (count === undefined || declared === undefined) return undefined;
@@ -148,6 +159,7 @@ export function scaleOf(pair: Pair): Scale | undefined {
     isAccepted: isNew || isOurs(live, identity, path),
     isUpgrade: isUpgrade(pair),
     isOfPackage: desired.manifest.package !== undefined,
+    isCustom: hasScaleSubresource(desired),
   };
 }
 
@@ -169,12 +181,24 @@ export function isByAutoscaler({ owners }: Scale, autoscalers: readonly Autoscal
   return owners.some(({ manager }) => !isKubectl(manager) && isKnown(manager));
 }
 
+/**
+ * Whether a controller has scaled a custom resource, and no object tells for how long it will. cluster-autoscaler does that to a
+ * MachineDeployment. The claim of a HorizontalPodAutoscaler or ScaledObject ends with that object.
+ */
+export function isByController(scale: Scale): boolean {
+  const isScaled = scale.owners.some(({ manager, subresource }) => subresource === "scale" && !isKubectl(manager));
+  return scale.isCustom && isScaled && !isByAutoscaler(scale, []);
+}
+
 /** The count that an autoscaler has a claim to. Undefined if the manifest's applies. */
 export function autoscaledCount(scale: Scale, scaling: Scaling): number | undefined {
   const { count, declared, isAccepted } = scale;
   const { autoscalers, denied, failure, seen, saved } = scaling;
   // An earlier release has noted no count on the object.
   if (((seen ?? saved)?.declared ?? declared) !== declared && scale.isUpgrade) return undefined;
+  if (autoscalers.length === 0 && isByController(scale)) return count;
+  const last = seen ?? saved;
+  if (autoscalers.length === 0 && last?.isOfController === true) return isUntracked(scale) ? count : last.count;
   if (autoscalers.length === 0 && failure === undefined)
     return denied.length > 0 && isKeptWithoutPermission(scale) ? count : undefined;
   const mayReachZero = failure !== undefined || autoscalers.some((each) => each.mayReachZero);

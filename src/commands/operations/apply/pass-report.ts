@@ -233,11 +233,11 @@ async function withLostClaims(step: Step, report: StepReport, input: PlanReportI
   return { kind: "step", report: { ...report, reason: `${report.reason}; ${text}`, ...more } };
 }
 
-/** A StatefulSet whose lower count is held gets its other changes. */
-function withoutScale(step: Step, report: StepReport, { message }: HeldScaleDown): Judged {
+/** An object whose lower count is held gets its other changes. */
+function withoutScale(step: Step, report: StepReport, { message, holds }: HeldScaleDown): Judged {
   if (!("desired" in step)) return { kind: "step", report };
   const problem = { ...step.desired.origin, message };
-  const diff = report.diff.filter((change) => !isOfScale(change));
+  const diff = report.diff.filter((change) => !holds(change));
   const isWritten = step.kind !== "apply" || step.live.applied !== step.desired.digest || diff.length > 0;
   return isWritten ? { kind: "step", report: { ...report, diff }, held: problem } : { kind: "refused", problem };
 }

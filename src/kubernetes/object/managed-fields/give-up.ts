@@ -11,24 +11,26 @@ export interface GivingUp {
   readonly desired: KubeObject;
   /** The manifest including the fields that `keelson.dev/ignore-fields` lists. Undefined if no fields are ignored. */
   readonly initial: KubeObject | undefined;
+  /** The field that has the count. Default: `spec.replicas`. */
+  readonly countPath?: string;
 }
 
 /**
  * The fields that we must stop owning before the next apply, so that they keep their live values. An apply removes every
  * field that we own but `desired` lacks. That must not happen to:
  * - the fields listed in `keelson.dev/ignore-fields`;
- * - `spec.replicas`. Users remove it from a manifest when an autoscaler takes over. If the apply removed the field, the API
+ * - the count. Users remove it from a manifest when an autoscaler takes over. If the apply removed the field, the API
  *   server's default would scale the workload to one replica.
  */
 export function givenUpFields(
   live: KubeObject,
   manager: string,
-  { desired, initial }: GivingUp,
+  { desired, initial, countPath = "spec.replicas" }: GivingUp,
 ): readonly OwnedExtra[] {
   const ours = entryOf(live, manager, "Apply")?.fieldsV1;
   const dropped = new Set(initial === undefined ? [] : ownedBeyond(ours, initial, live).map(textOf));
   return ownedBeyond(ours, desired, live).filter(
-    (extra) => textOf(extra) === "spec.replicas" || (initial !== undefined && !dropped.has(textOf(extra))),
+    (extra) => textOf(extra) === countPath || (initial !== undefined && !dropped.has(textOf(extra))),
   );
 }
 
