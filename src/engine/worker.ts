@@ -160,7 +160,8 @@ export class Worker {
     // revert drift.
     if (isConfirmable(removal)) void judge.explainHold(key, term).catch(whenStopped);
     const again = recheckAt(removal);
-    if (again !== undefined) queue.add(key, again);
+    // After a slow run of the rules, that time may have passed. Requeueing at once would then starve all timers and requests.
+    if (again !== undefined) queue.add(key, Math.max(again, judge.cachedUntil));
     // Report a status change if the object is kept, or if its deletion is delayed with a `reason`. The user then sees why.
     // The controller also needs the report: it waits for pending deletions before it stores a revision, and stops waiting
     // once a deletion has a `reason`.

@@ -21,6 +21,7 @@ export class Survey {
   readonly #unfinished: Map<number, readonly Named[]> = new Map();
   readonly #reduced: Map<number, readonly Named[]> = new Map();
   readonly #applied: Map<string, boolean> = new Map();
+  readonly #finished: Map<string, boolean> = new Map();
   #unknown: readonly Named[] | undefined;
   #mentioning: readonly Named[] | undefined;
 
@@ -57,6 +58,12 @@ export class Survey {
 
   /** Like `runsItsFiles`, but regardless of drift. */
   hasRunFiles(subject: Named): boolean {
+    const result = this.#finished.get(subject.name) ?? this.#runsFiles(subject);
+    this.#finished.set(subject.name, result);
+    return result;
+  }
+
+  #runsFiles(subject: Named): boolean {
     const { name, addon } = subject;
     if (this.situation.cluster.awaitsUnpause?.(name) === true) return false;
     if (addon.source?.error !== undefined || !isActive(addon, wantedOf(this.situation, subject))) return false;

@@ -28,13 +28,19 @@ interface Candidate {
   readonly reported: Reported;
 }
 
+/** The engine's keys of some workloads, and their add-ons. */
+interface Successors {
+  readonly keys: readonly string[];
+  readonly addons: readonly string[];
+}
+
 /** The findings for one situation. */
 export class Findings {
   readonly situation: Situation;
   readonly #ports: RemovalsPorts;
   readonly #survey: Survey;
   readonly #wording: Wording;
-  readonly #successors: Map<string, readonly string[]> = new Map();
+  readonly #successors: Map<string, Successors> = new Map();
   #unresolved: UnresolvedOf | undefined;
 
   constructor(ports: RemovalsPorts) {
@@ -77,14 +83,19 @@ export class Findings {
     return [...ofPackage, ...withoutRepeats(ofCore)];
   }
 
-  /** The engine's keys of the workloads that may replace a removed object. */
-  successorsOf(item: Item): readonly string[] {
+  /** The workloads that may replace a removed object. */
+  successorsOf(item: Item): Successors {
     const id = `${item.addon} ${item.removal?.revision}`;
-    const keys =
-      this.#successors.get(id) ??
-      successorsOf(this.situation.state, item).map((key) => this.#ports.view.rowOf(key)?.key ?? key);
-    this.#successors.set(id, keys);
-    return keys;
+    const known = this.#successors.get(id);
+    if (known !== undefined) return known;
+    const { state } = this.situation;
+    const all = successorsOf(state, item);
+    const found = {
+      keys: all.map((key) => this.#ports.view.rowOf(key)?.key ?? key),
+      addons: [...new Set(all.flatMap((key) => state.inventory.get(key)?.addon ?? []))],
+    };
+    this.#successors.set(id, found);
+    return found;
   }
 
   /** Whether an object is deleted before its successor, which cannot exist beside it. */

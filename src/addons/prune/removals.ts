@@ -60,7 +60,7 @@ export class Removals implements RemovalVerdicts {
       delayedAt: Math.max(
         // After a restart, only the revision tells how recent the removal is.
         revisedAt === undefined ? -Infinity : clock.monotonic() - Math.max(0, clock.now() - Date.parse(revisedAt)),
-        ...(successors ?? []).map((each) => this.#ports.delayedAt(state.inventory.get(each)?.addon ?? "")),
+        ...(successors?.addons ?? []).map((each) => this.#ports.delayedAt(each)),
       ),
       reported,
       findings: this.#findings.of({ sinceMs, reported, key, label }),
@@ -70,7 +70,7 @@ export class Removals implements RemovalVerdicts {
       change: removal?.generation,
       removedAt: removal && this.#seenAt.get(removal),
       isGenerated: member?.isGenerated,
-      successors,
+      successors: successors?.keys,
       goesFirst: item && removal && this.#findings.goesFirst(view.keyOf(key), item),
       isPruneAllowed: removal?.isPruneAllowed,
       isAddonPresent: owner?.source !== undefined,

@@ -6,6 +6,7 @@ import { isConfirmable, type Kept, objectToRemove, type Removal, recheckAt, type
 import type { ShownReasons } from "./confirmations.ts";
 import { DeclaredSets } from "./declared-sets.ts";
 import type { PausedUntil, PruneFacts } from "./facts.ts";
+import { idOf } from "./finding.ts";
 import { PruneMemory, type PruneState } from "./memory.ts";
 import { ClusterReads, type Requests } from "./reads.ts";
 import { judgeRemovals } from "./removals.ts";
@@ -46,6 +47,8 @@ const AWAITS_STEPS: ReadonlySet<string> = new Set([
 /** The cached result of the prune rules for all removed objects. */
 interface Judgement {
   readonly removals: ReadonlyMap<string, Removal>;
+  /** The {@link summaryOf} each verdict that the rules were given, by key. */
+  readonly verdicts: ReadonlyMap<string, string>;
   readonly generation: number;
   /**
    * The time at which the result expires, in monotonic milliseconds. At the latest, that is when a delayed deletion must be
@@ -98,14 +101,21 @@ export class RemovalJudge {
     const began = clock.monotonic();
     const live = candidatesIn(this.#ports);
     this.#memory.see(live);
-    const removals = live.length === 0 ? new Map() : judgeRemovals(live, this.#facts(), this.#memory.confirmations);
+    const given = new Map<string, string>();
+    const verdictOf: PruneFacts["verdictOf"] = (object) => {
+      const verdict = verdicts.of(object);
+      given.set(object.key, summaryOf(verdict));
+      return verdict;
+    };
+    const removals =
+      live.length === 0 ? new Map() : judgeRemovals(live, { ...this.#facts(), verdictOf }, this.#memory.confirmations);
     let until = verdicts.scanNow === undefined ? Number.POSITIVE_INFINITY : clock.monotonic() + SOURCE_MS;
     for (const removal of removals.values()) until = Math.min(until, recheckAt(removal) ?? until);
     const kept: readonly Kept[] = [...removals.values()].filter((removal) => removal.kind === "kept");
     this.#memory.noteKept(kept, isExecuting?.() === true);
     this.#awaitsSteps = kept.some(({ findings = [] }) => findings.some(({ rule }) => AWAITS_STEPS.has(rule)));
     // A result that took long must not expire at once, or each question about an object would run the rules for all.
-    this.#judgement = { removals, generation, until: Math.max(until, 2 * clock.monotonic() - began) };
+    this.#judgement = { removals, verdicts: given, generation, until: Math.max(until, 2 * clock.monotonic() - began) };
     return removals;
   }
 
@@ -126,15 +136,19 @@ export class RemovalJudge {
     const due = isNeeded(removal) ? removal.live : removal?.kind === "step" ? objectToRemove(removal) : undefined;
     if (due !== undefined) await this.#beforeDeleting(due, signal);
     const { verdicts } = this.#ports;
-    const scan = async (): Promise<void> => {
-      await verdicts.scanNow?.(signal);
-      this.#forget();
-    };
-    if (verdicts.scanNow !== undefined) await this.#checks.run("source", signal, scan);
+    if (verdicts.scanNow !== undefined)
+      await this.#checks.run("source", signal, async () => verdicts.scanNow?.(signal));
+    // Judging all objects again before each deletion would take quadratic time. Other files change this object's verdict too.
+    if (due === undefined || this.#judgement?.verdicts.get(key) !== summaryOf(verdicts.of(due))) this.#forget();
     const last = this.removalOf(key);
     // The hold has ended during this check, which has therefore not read all that a deletion needs.
     const isUnchecked = isNeeded(removal) && last?.kind === "step" && this.#reads.hasOldClaims(key);
     return isUnchecked ? this.finalCheckOf(key, signal) : last;
+  }
+
+  /** The monotonic time before which {@link removalOf} gives the same results, unless something happens. */
+  get cachedUntil(): number {
+    return this.#judgement?.until ?? Number.NEGATIVE_INFINITY;
   }
 
   /** The controller's verdict on an object that is not desired. It need not exist. */
@@ -288,6 +302,11 @@ export class RemovalJudge {
       this.#ports.requests.starts,
     );
   }
+}
+
+/** Changes if a controller has other reasons not to delete an object. */
+function summaryOf({ findings }: RemovalVerdict): string {
+  return findings.map(idOf).join();
 }
 
 /**

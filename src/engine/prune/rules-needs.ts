@@ -51,7 +51,7 @@ export const NEED_RULES: readonly Rule[] = [
   {
     name: "owns-claims",
     doc: [
-      "The garbage collector or its operator may delete a PersistentVolumeClaim with it: see [owners of claims](#owners-of-claims).",
+      "It [owns a PersistentVolumeClaim](#owners-of-claims).",
       "needs confirmation (leftover); held while Keelson cannot tell",
     ],
     findAll: claimOwners,
@@ -67,8 +67,8 @@ export const NEED_RULES: readonly Rule[] = [
   {
     name: "finalizers",
     doc: [
-      "It was removed together with a workload and with custom resources or their CRD, and resources that stay have finalizers.",
-      "deleted when those resources are gone (held)",
+      "It was removed with a workload that may have to remove the finalizers of objects that stay.",
+      "deleted when those are gone (held)",
     ],
     findAll: operators,
   },

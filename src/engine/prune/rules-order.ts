@@ -31,7 +31,7 @@ export const ORDER_RULES: readonly Rule[] = [
   },
   {
     name: "resources-first",
-    doc: ["It is the CRD or may be the operator of a removed custom resource.", "deleted when the resource is gone"],
+    doc: ["It is the CRD or may be the controller of a removed object.", "deleted when that is gone"],
     findAll: resourcesFirst,
   },
   {

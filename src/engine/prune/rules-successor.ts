@@ -8,6 +8,8 @@ import type { Found } from "./finding.ts";
 const HELD_AFTER_MS = 5 * 60_000;
 const RECHECK_MS = 1_000;
 
+type Unready = readonly [key: string, why: string];
+
 export const SUCCESSOR_RULE: Rule = {
   name: "successor-not-ready",
   doc: [
@@ -21,13 +23,14 @@ function* untilSucceeded(batch: Batch, facts: PruneFacts): Iterable<readonly [st
   const { needs = [] } = facts;
   const staying = new Map<string, Found>();
   const sharing = new Set<string>();
+  const unreadyFor = sharedByChange(facts);
   for (const need of needs) {
     const old = batch.get(need.by);
     if (need.kind !== "running" || old === undefined) continue;
     // Two databases must not share their files.
-    if (old.successors?.some((key) => need.sharesClaimsWith.includes(key))) sharing.add(need.by);
+    if (need.sharesClaimsWith.some((key) => old.successors?.includes(key))) sharing.add(need.by);
     else if (need.hasReadyPod && old.live.pods?.ready !== 0 && batch.mayGo(need.by)) {
-      const found = findingFor(old, facts);
+      const found = findingFor(old, unreadyFor(old), facts);
       if (found !== undefined) staying.set(need.by, found);
     }
   }
@@ -48,8 +51,8 @@ function* untilSucceeded(batch: Batch, facts: PruneFacts): Iterable<readonly [st
   }
 }
 
-function findingFor(old: Removed, facts: PruneFacts): Found | undefined {
-  const [key, why] = unreadySuccessorOf(old, facts) ?? [];
+function findingFor(old: Removed, unready: Unready | undefined, facts: PruneFacts): Found | undefined {
+  const [key, why] = unready ?? [];
   if (key === undefined) return undefined;
   const name = describeRef(parseRefKey(key));
   const running = describeRef(old.live.ref);
@@ -63,10 +66,18 @@ function findingFor(old: Removed, facts: PruneFacts): Found | undefined {
   };
 }
 
-function unreadySuccessorOf(
-  { live, successors = [] }: Removed,
-  { rolloutOf }: PruneFacts,
-): readonly [key: string, why: string] | undefined {
+/** {@link unreadySuccessorOf}, computed once for the workloads of one change, which share their list of successors. */
+function sharedByChange(facts: PruneFacts): (old: Removed) => Unready | undefined {
+  const ofAgents = new Map<Removed["successors"], Unready | undefined>();
+  const ofOthers = new Map<Removed["successors"], Unready | undefined>();
+  return (old) => {
+    const known = old.live.ref.kind === "DaemonSet" ? ofAgents : ofOthers;
+    if (!known.has(old.successors)) known.set(old.successors, unreadySuccessorOf(old, facts));
+    return known.get(old.successors);
+  };
+}
+
+function unreadySuccessorOf({ live, successors = [] }: Removed, { rolloutOf }: PruneFacts): Unready | undefined {
   for (const key of successors) {
     const why = rolloutOf?.(key)?.unready;
     if (why !== undefined) return [key, why];
