@@ -23,6 +23,7 @@ import { measureEarlier } from "./parts/earlier.ts";
 import { measureFleet } from "./parts/fleet.ts";
 import { measureGrowth } from "./parts/growth.ts";
 import { measureLargeCrds } from "./parts/large-crds.ts";
+import { measureLargePrunes } from "./parts/large-prunes.ts";
 import { measureMemory } from "./parts/memory.ts";
 import { measureNode } from "./parts/node.ts";
 import { measurePasses } from "./parts/passes.ts";
@@ -61,6 +62,7 @@ const GROUPS: readonly {
   { parts: ["public-reviews"], measure: measurePublicReviews },
   { parts: ["commands"], measure: measureCommands },
   { parts: ["removal"], measure: measureRemoval },
+  { parts: ["large-prunes"], measure: measureLargePrunes },
   { parts: ["earlier"], measure: measureEarlier },
   { parts: ["delivery"], measure: measureDelivery },
   { parts: ["trouble"], measure: measureRecovery },

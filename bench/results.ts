@@ -27,7 +27,7 @@ export const PAGE_PARTS = [
   "sriov-drain",
 ] as const;
 /** Benchmarks that run only if `--only` names them. Their results are printed, but not saved. */
-export const OTHER_PARTS = ["earlier", "trouble", "node", "fleet"] as const;
+export const OTHER_PARTS = ["earlier", "trouble", "node", "fleet", "large-prunes"] as const;
 export type PartName = (typeof PAGE_PARTS)[number] | (typeof OTHER_PARTS)[number] | "soak";
 
 /** One reported metric: its measured value and its target. */
