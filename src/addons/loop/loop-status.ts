@@ -21,6 +21,7 @@ import { webhooksReport } from "../status/webhook-report.ts";
 import { ownWrites } from "./own-writes.ts";
 import type { SetParts } from "./parts.ts";
 import type { SetOptions } from "./set-options.ts";
+import { undoneHookWarnings } from "./undone-hooks.ts";
 
 const SHORT_DIGEST = 12;
 
@@ -78,6 +79,7 @@ export function loopStatus(
     warnings: [
       ...health.warnings,
       ...parts.packages.managers.current,
+      ...undoneHookWarnings(view),
       ...(context.isUrgentOnly ? [] : engine.warnings()),
     ],
     suspended: control.suspended && pinReport(control.suspended),
