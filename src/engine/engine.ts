@@ -29,6 +29,7 @@ import type { RemovalJudge } from "./prune/removal-judge.ts";
 import { RemovedJobs } from "./removed-jobs.ts";
 import { restoreState, savedState } from "./saved-state.ts";
 import type { Scheduler } from "./scheduler.ts";
+import { SmallClaims } from "./small-claims.ts";
 import { engineStatus, fieldWarnings } from "./status.ts";
 import { refuseUnknownHolds } from "./unknown-holds.ts";
 import type { Worker } from "./worker.ts";
@@ -60,6 +61,7 @@ export class Engine {
   readonly #scheduler: Scheduler;
   readonly #search: InitialSearch;
   readonly #removedJobs: RemovedJobs;
+  readonly #smallClaims: SmallClaims;
   #scope: Scope = { kinds: [], unserved: [] };
   #signal: AbortSignal | undefined;
   #mode: "watch" | "list" = "watch";
@@ -101,6 +103,12 @@ export class Engine {
     this.#lifted = parts.lifted;
     const onChange = (): void => options.listener.onStatus();
     this.#removedJobs = new RemovedJobs(parts, { clock: cluster.clock, isSynced: () => this.#isSynced, onChange });
+    this.#smallClaims = new SmallClaims(cluster, {
+      signal: () => this.#signal,
+      desired: () => this.desired,
+      isWatching: () => this.#mode === "watch",
+      onChange,
+    });
   }
 
   /** Starts watching, until `signal` fires. In `list` mode, {@link sync} lists once instead. */
@@ -214,6 +222,7 @@ export class Engine {
     this.#judge.endInitialSearch(found);
     await this.#lookups.run(signal);
     await this.#parts.autoscalers.whenRead();
+    await this.#smallClaims.whenRead();
     await this.checkRemovals(signal);
   }
 
@@ -289,7 +298,7 @@ export class Engine {
 
   /** What other controllers do to objects that are otherwise in sync, by add-on. Iterates over all objects. */
   warnings(): readonly (readonly [addon: string, message: string])[] {
-    return fieldWarnings(this.#objects, this.#parts.autoscalers);
+    return fieldWarnings(this.#objects, [...this.#parts.autoscalers.warnings(), ...this.#smallClaims.warnings()]);
   }
 
   /** The status of one object. */
@@ -357,6 +366,7 @@ export class Engine {
     await this.#options.beforeDeclared?.(desired, input);
     this.#judge.take(desired);
     this.#objects.take(desired, changed);
+    this.#smallClaims.take(changed);
     this.#scope = scope;
     this.#isDeclared = true;
     this.#options.listener.onUnserved(scope.unserved);
@@ -368,7 +378,11 @@ export class Engine {
     this.#options.listener.onStatus();
     // Do not await the lookups in watch mode, so that a hanging lookup cannot delay the next desired set.
     if (this.#mode === "watch") this.#lookups.run(signal).catch(() => {});
-    else if (this.#isListed) await this.#lookups.run(signal).then(() => this.#parts.autoscalers.whenRead());
+    else if (this.#isListed) {
+      await this.#lookups.run(signal);
+      await this.#parts.autoscalers.whenRead();
+      await this.#smallClaims.whenRead();
+    }
   }
 
   get #isSynced(): boolean {

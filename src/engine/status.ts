@@ -3,7 +3,6 @@ import { addonOf } from "../kubernetes/manifest/index.ts";
 import { describeRef } from "../kubernetes/object/index.ts";
 import type { EngineStatus } from "./engine-types.ts";
 import type { Failure } from "./failures.ts";
-import type { Autoscalers } from "./filled/autoscalers.ts";
 import { conflictOf, type ManagerConflict } from "./manager-conflicts.ts";
 import type { Objects } from "./objects.ts";
 import type { Plan } from "./plan.ts";
@@ -48,9 +47,12 @@ export function engineStatus(
   };
 }
 
-/** The warnings about returning installers, expanded claims, and autoscalers that cannot be read, each with its add-on. */
-export function fieldWarnings(objects: Objects, autoscalers: Autoscalers): readonly (readonly [string, string])[] {
-  const found = [...autoscalers.warnings()];
+/** The warnings about returning installers and expanded claims, and those that were `read`, each with its add-on. */
+export function fieldWarnings(
+  objects: Objects,
+  read: readonly (readonly [key: string, text: string])[],
+): readonly (readonly [string, string])[] {
+  const found = [...read];
   for (const { key, live } of objects.all)
     for (const text of [live?.installers ?? [], live?.largerSize ?? []].flat()) found.push([key, text]);
   return found.sort().flatMap(([key, text]) => {

@@ -1,7 +1,7 @@
 // Under `whenScaled: Delete`, the StatefulSet controller deletes the claims of the Pods that a write takes away. The
 // operator of a custom resource may do the same.
 import { isKeelsonError } from "../../base/errors/index.ts";
-import { fieldOf, groupKindKey, type KubeObject, managersOf, parseRefKey } from "../../kubernetes/object/index.ts";
+import { fieldOf, type KubeObject, managersOf, parseRefKey } from "../../kubernetes/object/index.ts";
 import { type Cluster, targetOf } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
 import { treeOnto } from "../desired-tree.ts";
@@ -9,10 +9,11 @@ import { noteOf } from "../filled/applied-note.ts";
 import { withValue } from "../filled/keep.ts";
 import { countToKeep } from "../filled/read-autoscalers.ts";
 import { countIn, countPathOf, declaredCount, hasScaleSubresource } from "../filled/replicas.ts";
-import { ordinalOf, STATEFUL_SET } from "../prune/claim-templates.ts";
+import { ordinalOf } from "../prune/claim-templates.ts";
 import { ownedClaims } from "../prune/owned-claims.ts";
 import { type Claims, OwnerGraph } from "../prune/owner-graph.ts";
 import { identityFor } from "../set.ts";
+import { hasClaimTemplates } from "../small-claims.ts";
 import type { ApplyStep, CreateStep } from "../step.ts";
 
 /** The existing claims that a write would delete. With a `doubt`, they are not known. */
@@ -103,10 +104,6 @@ export function withLiveScale(tree: KubeObject, live: KubeObject, desired: Desir
 /** Whether a formatted path is one that {@link withLiveScale} keeps in a StatefulSet. */
 export function isOfScale({ path }: { readonly path: string }): boolean {
   return /^spec\.(replicas|ordinals|ordinals\.start)$/.test(path);
-}
-
-function hasClaimTemplates({ ref, manifest }: DesiredObject): boolean {
-  return groupKindKey(ref) === groupKindKey(STATEFUL_SET) && manifest.body.includes('"volumeClaimTemplates"');
 }
 
 /** The policy after the write counts. If the manifest has none, the live one stays, unless only Keelson has set it. */

@@ -118,7 +118,11 @@ class ObjectLoader {
       warnings:
         findings.length === 0
           ? NO_WARNINGS
-          : findings.map(({ message, path }) => ({ message, line: this.#lineOf(path) })),
+          : findings.map(({ message, path, isAdvice }) => ({
+              message,
+              line: this.#lineOf(path),
+              ...(isAdvice && { isAdvice }),
+            })),
     };
   }
 

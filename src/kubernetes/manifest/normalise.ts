@@ -9,6 +9,7 @@ import {
   type JsonObject,
   LAST_APPLIED_ANNOTATION,
 } from "../object/index.ts";
+import { blankSelectorKeys } from "./blank-selectors.ts";
 import { controllerAnnotationsOf, withoutPlaceholders } from "./controller-fields.ts";
 import { stripEmptyContainers } from "./empty-containers.ts";
 import { ignoredFieldsOf, withDataPaths, withIgnoredDigest, withoutIgnoredFields } from "./ignored-fields.ts";
@@ -19,6 +20,8 @@ export interface Finding {
   readonly message: string;
   /** The affected field. Used to find the line number for the warning. */
   readonly path: FieldPath;
+  /** See `ObjectWarning.isAdvice`. */
+  readonly isAdvice?: true;
 }
 
 /** The result of normalising an object. `object` is the form that is sent to the API server. */
@@ -54,7 +57,10 @@ export interface Normalised {
  */
 export function normalise(input: JsonObject): Normalised {
   const findings: Finding[] = [];
-  let object = withoutNulls(stripServerFields(input, findings));
+  const declared = stripServerFields(input, findings);
+  for (const each of containsNull(declared) ? blankSelectorKeys(declared) : [])
+    findings.push({ ...each, isAdvice: true });
+  let object = withoutNulls(declared);
   object = withData(withDataPaths(object));
   object = withoutPlaceholders(object);
   const { object: listed, duplicates } = withoutDuplicateKeys(object);

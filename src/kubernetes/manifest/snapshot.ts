@@ -15,6 +15,8 @@ export interface ObjectWarning {
   readonly message: string;
   /** 1-based line in the object's file. */
   readonly line: number;
+  /** The manifest may be meant as it is, so `lint` does not fail. */
+  readonly isAdvice?: true;
 }
 
 /** An object's identity as written in its manifest. Whether the kind is namespaced is not known yet. */

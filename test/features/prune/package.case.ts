@@ -79,7 +79,7 @@ function collectionOf({ apiVersion, kind }: Manifest): string {
 type Parsed = ReturnType<typeof JSON.parse>;
 
 /** A cluster with the package `app`. */
-export interface Running extends Pick<Cluster, "client" | "root" | "run" | "write"> {
+export interface Running extends Pick<Cluster, "client" | "root" | "run" | "warnings" | "write"> {
   create(of: Manifest): Promise<unknown>;
   /** Makes these objects the package's, and applies it. */
   release(all: readonly Manifest[]): ReturnType<Cluster["run"]>;
@@ -100,7 +100,7 @@ export async function running(
   objects: readonly Manifest[],
   kinds: readonly (string | Manifest)[] = [],
 ): Promise<Running> {
-  const { client, run, write, root } = await cluster({
+  const { client, run, write, root, warnings } = await cluster({
     "app/keelson.yaml": descriptorOf("app").replace("app", "app, namespace: default"),
   });
   const pathOf = (of: Manifest): string => `${collectionOf(of)}/${of.metadata.name}`;
@@ -121,6 +121,7 @@ export async function running(
   return {
     client,
     root,
+    warnings,
     run,
     patch: (of, patch, { manager = "controller", subresource = "" } = {}) =>
       client.raw("PATCH", `${pathOf(of)}${subresource}?fieldManager=${manager}`, {

@@ -23,6 +23,7 @@ import { withBlocked } from "./blocked-steps.ts";
 import { desiredDigest } from "./bound-plan.ts";
 import { configWarnings } from "./config-warnings.ts";
 import { lapsedWarnings } from "./lapsed-warnings.ts";
+import { writeWarnings } from "./lasting-effects.ts";
 import { networkWarnings } from "./network-warnings.ts";
 import {
   missingDirectory,
@@ -71,6 +72,7 @@ export async function planOpened(
     ...(await networkWarnings(client, planned.steps, signal)),
     ...(await webhookWarnings(opened.parts, planned.steps, { ...options, client, signal })),
     ...(await planWarnings(opened.parts, planned.steps, { signal, isReview: options.render?.shared !== undefined })),
+    ...(await writeWarnings(opened.parts, planned.steps, { client, signal })),
     ...configWarnings(opened.parts, planned.steps),
   ];
   const secretNames = options.isToPublish === true ? secretNamesOf(opened.parts) : [];

@@ -9,6 +9,7 @@ import { isSingleFile, type OperationIo, renderSettings } from "../../setup/inde
 import type { LintObject, LintReport } from "../reports.ts";
 import { comparePlaces } from "./compare-places.ts";
 import { filesIn, filesNamedBy, loadVariants, type Variants } from "./environment-files.ts";
+import { manifestAdvice } from "./manifest-advice.ts";
 import { networkAdvice } from "./network-advice.ts";
 import {
   environmentOf,
@@ -78,7 +79,12 @@ export async function findingsOf(
   const problems = [...report.problems, ...unsubstitutedNames(directory), ...resources.problems];
   return {
     report: { ...report, problems: problems.sort(comparePlaces) },
-    advice: [...networkAdvice(directory), ...webhookAdvice(directory, settings), ...resources.advice],
+    advice: [
+      ...directory.snapshot.objects.flatMap(manifestAdvice),
+      ...networkAdvice(directory),
+      ...webhookAdvice(directory, settings),
+      ...resources.advice,
+    ],
   };
 }
 
@@ -152,7 +158,8 @@ export function lintReport(snapshot: ManifestSnapshot): LintReport {
       object: refAsWritten(manifest),
       ...(manifest.package && { package: manifest.package.name }),
     });
-    for (const { line, message } of warnings) problems.push(problemOf(manifest, message, line));
+    for (const { line, message } of warnings.filter(({ isAdvice }) => !isAdvice))
+      problems.push(problemOf(manifest, message, line));
     // Report a skipped object as a problem, unless it is a Helm hook in a package. A package contains third-party files
     // that users do not edit, so they are not expected to fix such a hook.
     const isPackageHook = manifest.package !== undefined && manifest.hooks !== undefined;
