@@ -672,11 +672,14 @@ describe.skipIf(LACKS_PROGRAMS)("a package without a volume", { timeout: 120_000
     expect(await fields()).not.toEqual(before);
   });
 
-  it("loses its Secret in an uninstall, and returns with the old values", async () => {
+  it("loses its Secret in an uninstall only after a confirmation, and returns with the old values", async () => {
     const { fields, apply, root, must } = await installed(db(RANDOM + WITH_URL));
     const { password } = await fields();
 
     rmSync(join(root, "db"), { recursive: true });
+    await must("apply DIR --yes");
+    expect(await fields()).toMatchObject({ password });
+    await must("prune db --yes");
     await must("apply DIR --yes");
     await expect(fields()).rejects.toMatchObject({ code: "NotFound" });
     await apply(db(RANDOM + WITH_URL, "two"));
@@ -693,6 +696,9 @@ describe.skipIf(LACKS_PROGRAMS)("a package without a volume", { timeout: 120_000
     for (const v of ["two", "three"]) await apply(db(template, v, { auth: true }));
     expect(await fields()).toEqual({ password: "rotated-by-hand" });
     await apply(db(template, "four", { auth: false }));
+    expect(await fields()).toEqual({ password: "rotated-by-hand" });
+    await must("prune db --yes");
+    await must("apply DIR");
 
     await expect(fields()).rejects.toMatchObject({ code: "NotFound" });
   });
