@@ -222,7 +222,9 @@ function acceptedRelease({ name, ports: { view, clock } }: Change): string | und
  */
 async function isDeletedByRollback(change: Change, ran: Render): Promise<boolean> {
   if (isInstalled(activeOf(change.addon)) || ran.objects.some(isWithClaimTemplates)) return false;
-  const objects = ran.objects.filter(({ kind }) => kind !== "Namespace" && kind !== "CustomResourceDefinition");
+  // A Secret stays for its content, which without a volume is no sign that the installation has worked.
+  const lasting = ["Namespace", "CustomResourceDefinition", ...(ran.hasData ? [] : ["Secret"])];
+  const objects = ran.objects.filter(({ kind }) => !lasting.includes(kind));
   const hooks = ran.hooks.filter(({ kind }) => kind !== "Job" && kind !== "Pod");
   const located = [
     ...(await mapInParallel(objects, (object) => locate(object, change))),
