@@ -12,12 +12,19 @@ import {
   refKey,
   refOf,
 } from "../../kubernetes/object/index.ts";
-import type { Need } from "./needs.ts";
 import { describeFailure } from "./owner-graph.ts";
 
 const DRIVERS = defineResource("storage.k8s.io/v1", "CSIDriver", "csidrivers", { namespaced: false });
 const VOLUMES = defineResource("v1", "PersistentVolume", "persistentvolumes", { namespaced: false });
 const PODS = defineResource("v1", "Pod", "pods");
+
+/** The volume or Pod `user` needs the removed CSIDriver `by`. Without one, `doubt` says why that is not known. */
+export interface DriverNeed {
+  readonly kind: "driver";
+  readonly by: string;
+  readonly user?: string;
+  readonly doubt?: string;
+}
 
 /** Whether this kind is CSIDriver. */
 export function isDriver(kind: GroupKind): boolean {
@@ -34,7 +41,7 @@ export async function driverNeeds(
   client: KubeClient,
   driver: ObjectRef,
   signal: AbortSignal,
-): Promise<readonly Need[]> {
+): Promise<readonly DriverNeed[]> {
   const by = refKey(driver);
   const isOfDriver = (volume: unknown): boolean => fieldOf(fieldOf(volume, "csi"), "driver") === driver.name;
   const isUser = (each: KubeObject): boolean =>

@@ -1,7 +1,7 @@
 // The inputs of the prune rules.
 
 import type { Digest, ObjectRef } from "../../kubernetes/object/index.ts";
-import type { DesiredSet } from "../desired.ts";
+import type { DesiredObject, DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { Obstacle } from "../step.ts";
 import type { Found, Outcome } from "./finding.ts";
@@ -76,6 +76,12 @@ export interface PruneFacts {
 export interface Rollout {
   readonly unready: string | undefined;
   readonly hasReadyPod: boolean;
+}
+
+/** An object's manifest beside its live record. */
+export interface Sides {
+  readonly desired: DesiredObject | undefined;
+  readonly live: LiveRecord | undefined;
 }
 
 /** An object that exists in the cluster but is no longer desired. */

@@ -25,7 +25,7 @@ import type { LiveRecord } from "../live/record.ts";
 import { SERVICE_CALLERS } from "../phase.ts";
 import { ordinalOf } from "./claim-templates.ts";
 import type { Dependents } from "./dependents.ts";
-import { driverNeeds, isDriver } from "./driver-users.ts";
+import { type DriverNeed, driverNeeds, isDriver } from "./driver-users.ts";
 import type { OwnedClaims } from "./owned-claims.ts";
 import { type Owner, ownedIn } from "./owned-users.ts";
 import { CUSTOM_LIST_MS, hasResources } from "./owner-graph.ts";
@@ -59,8 +59,7 @@ export type Need =
       readonly hasReadyPod: boolean;
       readonly sharesClaimsWith: readonly string[];
     }
-  /** The volume or Pod `user` needs the removed CSIDriver `by`. Without one, `doubt` says why that is not known. */
-  | { readonly kind: "driver"; readonly by: string; readonly user?: string; readonly doubt?: string }
+  | DriverNeed
   /** The Secret `by` has values under `keys` that nothing brings back. With a `doubt`, that is not known. */
   | { readonly kind: "content"; readonly by: string; readonly keys: readonly string[]; readonly doubt?: string }
   /** Deleting `by` would take a permission from Keelson's own account. */

@@ -5,8 +5,14 @@ import { defineResource, type KubeClient } from "../../kubernetes/client/index.t
 import { treeOf } from "../../kubernetes/manifest/index.ts";
 import { type KubeObject, type ObjectRef, refKey } from "../../kubernetes/object/index.ts";
 import { targetOf } from "../cluster.ts";
-import type { Objects } from "../objects.ts";
+import type { Sides } from "./facts.ts";
 import type { Need } from "./needs.ts";
+
+/** The objects of the set. */
+interface Rows {
+  get(key: string): Sides | undefined;
+  readonly all: Iterable<Sides>;
+}
 
 const SECRETS = defineResource("v1", "Secret", "secrets");
 /** Kubernetes fills such a Secret again, and deleting it is how a token is revoked. */
@@ -32,7 +38,7 @@ export function withoutCertificates(values: readonly string[]): readonly string[
 
 /** A {@link Need} for each Secret of a package among `toRemove` whose deletion loses a value. Reads only Secrets that others have written to. */
 export async function contentNeeds(
-  { client, objects }: { readonly client: KubeClient; readonly objects: Pick<Objects, "get" | "all"> },
+  { client, objects }: { readonly client: KubeClient; readonly objects: Rows },
   toRemove: readonly ObjectRef[],
   signal: AbortSignal,
 ): Promise<readonly Need[]> {

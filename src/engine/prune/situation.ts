@@ -4,7 +4,7 @@ import type { PrunePolicy } from "../engine-types.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { ObjectRow, Objects } from "../objects.ts";
 import type { PruneFacts, Rollout } from "./facts.ts";
-import type { Requests } from "./reads.ts";
+import type { Starts } from "./starts.ts";
 import type { RemovalVerdicts } from "./verdicts.ts";
 
 /** The parts of the engine from which the inputs of the prune rules are collected. */
@@ -22,7 +22,11 @@ type GivenFacts = Required<
   Pick<PruneFacts, "pausedUntil">;
 
 /** Collects the inputs for one run of the prune rules. */
-export function factsOf(situation: Situation, given: GivenFacts, starts: Requests["starts"]): PruneFacts {
+export function factsOf(
+  situation: Situation,
+  given: GivenFacts,
+  starts: Pick<Starts, "whyStarting"> | undefined,
+): PruneFacts {
   const { clock, objects, prune, verdicts } = situation;
   const uids = new Set<string>();
   for (const { desired, live } of objects.all) if (desired !== undefined && live !== undefined) uids.add(live.uid);

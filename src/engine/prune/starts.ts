@@ -6,7 +6,7 @@ import { defineResource, type KubeClient, selectorText } from "../../kubernetes/
 import { treeOf } from "../../kubernetes/manifest/index.ts";
 import { fieldOf, type KubeObject, listOf } from "../../kubernetes/object/index.ts";
 import type { DesiredObject } from "../desired.ts";
-import type { ObjectRow } from "../objects.ts";
+import type { Sides } from "./facts.ts";
 import { describeFailure } from "./owner-graph.ts";
 
 const PODS = defineResource("v1", "Pod", "pods");
@@ -40,13 +40,13 @@ export class Starts {
   }
 
   /** Why a ready workload is not healthy yet, as far as {@link read} has found. */
-  whyStarting(row: ObjectRow | undefined): string | undefined {
+  whyStarting(row: Sides | undefined): string | undefined {
     const start = row?.desired && this.#readings.get(row.desired)?.start;
     return start !== undefined && this.#clock.monotonic() < start.untilMs ? start.why : undefined;
   }
 
   /** Reads the Pods of a ready workload, unless the last result still holds. Rejects only with `Aborted`. */
-  async read({ desired, live }: ObjectRow, signal: AbortSignal): Promise<void> {
+  async read({ desired, live }: Sides, signal: AbortSignal): Promise<void> {
     if (desired === undefined || live?.readiness !== "Current" || !live.pods?.ready) return;
     const { resourceVersion } = live;
     const known = this.#readings.get(desired);
