@@ -1,9 +1,12 @@
 import { KeelsonError } from "../../base/errors/index.ts";
-import { addonOf, treeOf } from "../../kubernetes/manifest/index.ts";
+import { addonOf } from "../../kubernetes/manifest/index.ts";
 import type { Digest, SecretMask } from "../../kubernetes/object/index.ts";
 import { describeRef, digestOf } from "../../kubernetes/object/index.ts";
 import type { Cluster } from "../cluster.ts";
 import type { DesiredObject } from "../desired.ts";
+import { desiredTree } from "../desired-tree.ts";
+import { countPathOf } from "../filled/replicas.ts";
+import { mayStandForMore } from "../live/finalizers.ts";
 import type { LiveRecord } from "../live/record.ts";
 import { Access, grantsAccess, lostAccess } from "../own-access.ts";
 import { describeSome } from "../prune/contents.ts";
@@ -55,18 +58,22 @@ export class HeldChange extends KeelsonError {
   }
 }
 
-/** Holds only the lower count of a StatefulSet. The rest of its manifest is applied: see `ApplyStep.keepsScale`. */
+/** Holds only the lower count of an owner of claims. The rest of its manifest is applied: see `ApplyStep.keepsScale`. */
 export class HeldScaleDown extends HeldChange {
+  /** Whether a field is the count that is held. */
+  readonly holds: (field: { readonly path: string }) => boolean;
+
   constructor(desired: DesiredObject, scaleDown: ScaleDown) {
     const uids = scaleDown.claims.map(({ uid = "" }) => uid).sort();
     super({ desired, uids }, describeScaleDown(scaleDown), "declare the live count in its manifest");
+    this.holds = scaleDown.isUpToOperator ? ({ path }) => path === countPathOf(desired) : isOfScale;
   }
 }
 
-/** Says which claims a write would delete, as a clause about the StatefulSet. */
-export function describeScaleDown({ change, claims, doubt }: ScaleDown): string {
+/** Says which claims a write would delete, as a clause about their owner. */
+export function describeScaleDown({ change, claims, doubt, isUpToOperator }: ScaleDown): string {
   return doubt === undefined
-    ? `${change} deletes ${describeSome(claims.map(({ key }) => key))}`
+    ? `${change} ${isUpToOperator ? "may delete some of" : "deletes"} ${describeSome(claims.map(({ key }) => key))}`
     : `${change} may delete claims: ${doubt}`;
 }
 
@@ -81,12 +88,12 @@ export function isOnlyScaleHeld({
   readonly desired: DesiredObject | undefined;
 }): boolean {
   if (!(failure?.error instanceof HeldScaleDown) || live === undefined) return false;
-  return live.applied === desired?.digest && live.drift.every(isOfScale);
+  return live.applied === desired?.digest && live.drift.every(failure.error.holds);
 }
 
 /**
  * Returns a {@link HeldChange} if the step would lose data or a permission of Keelson. Makes no request unless the step changes a
- * CRD, a NetworkPolicy, a role, a binding, or a StatefulSet with claim templates.
+ * CRD, a NetworkPolicy, a role, a binding, a StatefulSet with claim templates, or a custom resource with a count.
  */
 export async function heldChangeOf(
   cluster: Pick<Cluster, "client" | "identity" | "isInSet">,
@@ -100,14 +107,14 @@ export async function heldChangeOf(
   const scaleDown = await scaleDownOf(cluster, step, signal);
   if (scaleDown?.isEdit === false) return new HeldScaleDown(step.desired, scaleDown);
   if (step.kind !== "apply") return undefined;
-  const { ref, manifest, digest } = step.desired;
+  const { ref, digest } = step.desired;
   // The check before an upgrade skips plain manifests and single writes.
   const unreadable = step.live.applied === digest ? undefined : await missingConversion(cluster, step.desired, signal);
   if (unreadable !== undefined) return new HeldChange(step, unreadable, "correct the file, or add the Service");
   // The SR-IOV operands are labelled as part of Keelson too, but undo nothing.
   const loss =
     grantsAccess(ref) && identity.modeLabel !== undefined
-      ? await lostAccess({ ref, next: treeOf(manifest) }, new Access(cluster.client, signal))
+      ? await lostAccess({ ref, next: desiredTree(step.desired, identity) }, new Access(cluster.client, signal))
       : await droppedValues({ client: cluster.client, identity }, step, signal);
   return loss === undefined ? undefined : new HeldChange(step, loss);
 }
@@ -119,9 +126,10 @@ export async function heldRecreationOf(
   signal: AbortSignal,
 ): Promise<HeldChange | undefined> {
   if (!("desired" in step) || orphansDependents(step.desired.ref)) return undefined;
-  const { ref, isPruneAllowed } = step.desired;
+  const { ref, isPruneAllowed, manifest } = step.desired;
   const [owned] = (await ownedClaims(cluster, [ref], signal)).values();
-  const effects = isPruneAllowed === true ? undefined : await effectsOfDeletion(cluster, ref, signal);
+  const isExempt = isPruneAllowed === true || !mayStandForMore(ref, manifest.package !== undefined);
+  const effects = isExempt ? undefined : await effectsOfDeletion(cluster, ref, signal);
   const losses = [owned && describeOwned(owned), effects?.message].filter(Boolean);
   return losses.length === 0 ? undefined : new HeldChange(step, `it must be recreated, and ${losses.join("; ")}`);
 }

@@ -1,7 +1,7 @@
 // The inputs of the prune rules.
 
 import type { Digest, ObjectRef } from "../../kubernetes/object/index.ts";
-import type { DesiredSet } from "../desired.ts";
+import type { DesiredObject, DesiredSet } from "../desired.ts";
 import type { LiveRecord } from "../live/record.ts";
 import type { Obstacle } from "../step.ts";
 import type { Found, Outcome } from "./finding.ts";
@@ -72,10 +72,16 @@ export interface PruneFacts {
   readonly now: number;
 }
 
-/** The state of a workload whose manifest is applied. `unready` says why it is not ready, and is undefined if it is. */
+/** The state of a workload whose manifest is applied. `unready` says why it is not ready, or has only just become so. */
 export interface Rollout {
   readonly unready: string | undefined;
   readonly hasReadyPod: boolean;
+}
+
+/** An object's manifest beside its live record. */
+export interface Sides {
+  readonly desired: DesiredObject | undefined;
+  readonly live: LiveRecord | undefined;
 }
 
 /** An object that exists in the cluster but is no longer desired. */

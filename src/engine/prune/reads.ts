@@ -14,6 +14,8 @@ import type { PruneFacts } from "./facts.ts";
 import { findNeeds, type Need, type SetObject } from "./needs.ts";
 import { claimsOfSome, type OwnedClaims } from "./owned-claims.ts";
 import { isNamedByPods, Rollouts } from "./rollouts.ts";
+import { contentNeeds } from "./secret-content.ts";
+import { Starts } from "./starts.ts";
 
 /** The API requests that {@link ClusterReads} sends. */
 export interface Requests {
@@ -25,6 +27,8 @@ export interface Requests {
   ): Promise<Obstacle | undefined>;
   /** Finds the set's objects that depend on the objects in `toRemove`. Default: no dependencies. */
   readonly needsOf?: ((toRemove: readonly ObjectRef[], signal: AbortSignal) => Promise<readonly Need[]>) | undefined;
+  /** Default: a ready workload is healthy. */
+  readonly starts?: Pick<Starts, "read" | "whyStarting"> | undefined;
   /** See `claimsOfSome`. Default: no object owns a claim. */
   readonly claimsOf?: (
     objects: Parameters<typeof claimsOfSome>[1],
@@ -91,9 +95,11 @@ export function clusterRequests(cluster: Cluster, objects: Objects, hasSource: b
     needsOf: hasSource
       ? async (toRemove, signal) => {
           const needs = findNeeds(cluster, { objects: setObjects(objects.all), toRemove }, signal);
-          return (await Promise.all([needs, accessNeeds(cluster, toRemove, signal)])).flat();
+          const content = contentNeeds({ client: cluster.client, objects }, toRemove, signal);
+          return (await Promise.all([needs, content, accessNeeds(cluster, toRemove, signal)])).flat();
         }
       : undefined,
+    starts: new Starts(cluster),
     claimsOf: (some, signal) => claimsOfSome(cluster, some, signal),
     dependentsOf: hasSource ? (deleted, signal) => dependentsOf(cluster, deleted, signal) : undefined,
   };
