@@ -27,6 +27,7 @@
 export type { AnnounceOptions } from "./announce/index.ts";
 export { deliveryErrorsIn } from "./announce/records.ts";
 export {
+  type Addon,
   activeOf,
   checkDigestOf,
   choose,
@@ -48,6 +49,7 @@ export {
   type State,
   stagedMembers,
   trialDigestOf,
+  type Version,
   wantedContent,
 } from "./decide/index.ts";
 export * from "./desired/index.ts";

@@ -1,6 +1,6 @@
 // Which values of Secrets a rollback would bring back after someone has replaced them, and whether it undoes anything else. Pure.
 
-import { type Addon, activeOf, type Entry, renderOf, type Version } from "../../../addons/decide/index.ts";
+import { type Addon, activeOf, type Entry, renderOf, type Version } from "../../../addons/index.ts";
 import { type Digest, digestOf, equalJson } from "../../../kubernetes/object/index.ts";
 
 /** The values that a version has from one Secret of `valuesFrom` or `substituteFrom`, and that the active version lacks. */
