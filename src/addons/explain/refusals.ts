@@ -17,7 +17,7 @@ const CAUSES: Readonly<Record<Of<"password">["cause"], string>> = {
   new: "is new, and is computed from a generated value",
   merged: "now shares its generated value with a field that has another one",
   unknown: "is generated, and may also depend on what you have changed",
-  reordered: "is numbered, and the text beside it was beside another one",
+  reordered: "is numbered, and a text that tells it from the others has been replaced",
   replaces: "gets a new generated value",
 };
 
