@@ -55,7 +55,12 @@ export class Draws {
 
   chart(): Chart {
     const groups = Array.from({ length: this.random.pick([1, 2, 3]) }, () => this.group());
-    return { groups, note: this.id("note"), hasExtras: this.random.pick([false, false, false, true]) };
+    return {
+      groups,
+      note: this.id("note"),
+      host: "first.test",
+      hasExtras: this.random.pick([false, false, false, true]),
+    };
   }
 }
 
@@ -82,7 +87,10 @@ const without = <T>(items: readonly T[], item: T): readonly T[] => items.filter(
 /** The edits of a chart or of its values, by name. */
 export const EDITS: Readonly<Record<string, Edit>> = {
   unrelated: (chart) => chart,
-  "text around a value": inPlace((_, draws) => ({ host: draws.id("host") })),
+  "text around a value": (chart, draws) => ({
+    ...inPlace(() => ({ host: draws.id("host") }))(chart, draws),
+    host: `${chart.note}.test`,
+  }),
   "append a user": inGroup(({ users }, draws) => ({ users: [...users, draws.user()] })),
   "insert a user": inGroup(({ users }, draws) => ({
     users: users.toSpliced(users.indexOf(draws.random.pick(users)), 0, draws.user()),

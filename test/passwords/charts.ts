@@ -33,7 +33,9 @@ export interface Chart {
   readonly groups: readonly Group[];
   /** Concerns no generated value. */
   readonly note: string;
-  /** The chart also has a certificate, a restart annotation, a time, and a list in random order. */
+  /** The host of its certificate. */
+  readonly host: string;
+  /** The chart also has a restart annotation, a time, a declared password's hash, and a list in random order that each edit changes. */
   readonly hasExtras: boolean;
 }
 
@@ -196,9 +198,27 @@ export const STORE_CRD: string = JSON.stringify({
 const EXTRAS = [
   configMap("since", "{{ now | unixEpoch }}", "roll: '{{ randAlphaNum 9 }}'"),
   configMap("order", '{{ keys .Values.order | join "," }} {{ values .Values.order | join "," }}'),
-  "---\napiVersion: v1\nkind: Secret\nmetadata: {name: tls}\ndata:\n",
-  '  crt: {{ (genCAWithKey "ca" 99 (genPrivateKey "ecdsa")).Cert | b64enc }}\n',
+  configMap("salted", '{{ htpasswd "ci" "declared" }}'),
 ].join("");
+
+/** A certificate with its key and CA, that CA in a webhook that each edit changes, and a list in random order. */
+const COMPUTED = `{{ $ca := genCAWithKey "ca" 99 (genPrivateKey "ecdsa") }}
+{{ $tls := genSignedCertWithKey "db" nil (list .Values.host) 99 $ca (genPrivateKey "ecdsa") }}
+${configMap("fixed", '{{ keys .Values.fixed | join "," }}')}---
+apiVersion: v1
+kind: Secret
+metadata: {name: tls}
+data: {ca: {{ b64enc $ca.Cert }}, crt: {{ b64enc $tls.Cert }}, key: {{ b64enc $tls.Key }} }
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: db}
+webhooks:
+- name: db.example.test
+  sideEffects: None
+  admissionReviewVersions: [v1]
+  clientConfig: {url: "https://{{ .Values.note }}.test", caBundle: {{ b64enc $ca.Cert }} }
+`;
 
 function nameOf({ layout, object }: Place): string {
   return `${object}-${LAYOUTS[layout].kind.toLowerCase()}`;
@@ -242,7 +262,7 @@ function valuesOf({ id, source, usesHelper, lookup }: Group): string {
 }
 
 /** The chart's files and values. */
-export function filesOf({ groups, note, hasExtras }: Chart): { readonly files: Files; readonly values: object } {
+export function filesOf({ groups, note, host, hasExtras }: Chart): { readonly files: Files; readonly values: object } {
   const placed = groups.flatMap((group) => group.places.map((place) => ({ group, place })));
   const objects = [...Map.groupBy(placed, ({ place }) => nameOf(place))].map(([name, all]) => {
     const { kind } = LAYOUTS[all[0]!.place.layout];
@@ -254,6 +274,7 @@ export function filesOf({ groups, note, hasExtras }: Chart): { readonly files: F
     ...groups.map(valuesOf),
     ...objects,
     configMap("note", "{{ .Values.note }}"),
+    COMPUTED,
     hasExtras ? EXTRAS : "",
   ];
   const helpers = [...new Set(groups.flatMap(({ source, usesHelper }) => (usesHelper ? source : [])))];
@@ -266,7 +287,13 @@ export function filesOf({ groups, note, hasExtras }: Chart): { readonly files: F
       ...chartOf(template.join("")),
       "chart/templates/_helpers.tpl": `${helpers.map((name) => `{{ define "${name}" }}{{ ${SOURCES[name]} }}{{ end }}`).join("\n")}{{/* */}}`,
     },
-    values: { note, order: { [note]: `of-${note}`, a: "b", c: "d", e: "f" }, ...Object.fromEntries(users) },
+    values: {
+      note,
+      host,
+      fixed: { a: 1, b: 2, c: 3 },
+      order: { [note]: `of-${note}`, a: "b", c: "d", e: "f" },
+      ...Object.fromEntries(users),
+    },
   };
 }
 

@@ -1,4 +1,5 @@
 // Plays the changes of one seed with the real commands and the real Helm, on the embedded API server, and judges each.
+import { createPrivateKey, X509Certificate } from "node:crypto";
 import { expect } from "vitest";
 import { StateStore } from "../../src/addons/index.ts";
 import { descriptor, inFolder } from "../../src/addons/render/packages.case.ts";
@@ -6,7 +7,7 @@ import { type Cluster, cluster } from "../../src/commands/cli/environments.case.
 import { Random } from "../random.ts";
 import { COMBINED, Draws, EDITS } from "./changes.ts";
 import { type Chart, FORMS, filesOf, type Place, pathOf, STORE_CRD, valueIn } from "./charts.ts";
-import { lastRelease } from "./last-release.ts";
+import { commandsOf, RELEASES } from "./last-release.ts";
 import { helmInstall } from "./oracles.ts";
 
 /** How often each kind of change was made, and how often it waited. */
@@ -14,6 +15,9 @@ export type Tally = Map<string, { made: number; waited: number }>;
 
 /** The values of one owner: by form, and those of a salted form by place. */
 type Values = Map<string, string>;
+
+/** The data of each Secret and ConfigMap, by its name. */
+type Settings = Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
 
 const NEVER_WAIT: readonly string[] = ["unrelated", "append a user"];
 const STEPS = [...Object.keys(EDITS), "unrelated", "append a user", "rollback", "rollback", "new passwords"];
@@ -26,6 +30,9 @@ export class History {
   readonly #draws: Draws;
   readonly #tally: Tally;
   readonly #known: Map<string, Values> = new Map();
+  readonly #release: string;
+  /** Whether this release has rendered what runs, and so knows the inputs of its computed fields. */
+  #hasRecord = true;
   #site!: Cluster;
   #chart: Chart;
   /** The version that a rollback restores. */
@@ -34,6 +41,7 @@ export class History {
   constructor(seed: number, tally: Tally) {
     this.#draws = new Draws(new Random(seed));
     this.#tally = tally;
+    this.#release = RELEASES[seed % RELEASES.length]!;
     this.#chart = this.#draws.chart();
   }
 
@@ -65,7 +73,8 @@ export class History {
       await helmInstall(this.#site, "db", filesOf(this.#chart).values);
       await this.#judge(this.#chart);
     }
-    const run = start === "last release" ? lastRelease() : undefined;
+    const run = start === "last release" ? commandsOf(this.#release) : undefined;
+    this.#hasRecord = run === undefined;
     if (run === undefined) await this.#must("apply DIR --yes");
     else expect(await run(["apply", root, "--yes"], environment)).toMatchObject({ code: 0 });
     if (start !== "installation") this.#count(start, false);
@@ -77,6 +86,7 @@ export class History {
     const next = { ...edited, note: this.#draws.id("note") };
     const name = names.join(", ");
     const before = await this.#objects();
+    const settings = await this.#settings();
     const revision = await this.#revision();
     this.#write(name, next);
     const { code, out, err } = await this.#site.run("apply DIR --yes");
@@ -100,6 +110,8 @@ export class History {
       }
       await this.#must("adopt helm/db", "apply DIR --yes");
     } else expect(code, said).toBe(0);
+    await this.#judgeComputed(settings, next, names);
+    this.#hasRecord = true;
     this.#previous = { chart: this.#chart, revision };
     this.#chart = next;
     await this.#judge(next);
@@ -145,6 +157,36 @@ export class History {
         for (const user of users) this.#judgeValue(object, place, user);
       }
     if (chart.hasExtras) await this.#judgeExtras(chart);
+    await this.#judgeCertificate(chart);
+  }
+
+  /** The key, the certificate, its CA and the webhook's CA are of one render. */
+  async #judgeCertificate({ host }: Chart): Promise<void> {
+    const { ca = "", crt = "", key = "" } = (await this.#settings()).tls ?? {};
+    const path = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/db";
+    const { webhooks } = JSON.parse((await this.#site.client.raw("GET", path)).body);
+    const certificate = new X509Certificate(atob(crt));
+    expect(webhooks[0].clientConfig.caBundle).toBe(ca);
+    expect(certificate.subjectAltName).toBe(`DNS:${host}`);
+    expect(certificate.verify(new X509Certificate(atob(ca)).publicKey)).toBe(true);
+    expect(certificate.checkPrivateKey(createPrivateKey(atob(key)))).toBe(true);
+  }
+
+  /** A certificate and a salt change only with their inputs, and an unrelated edit changes nothing but the note. */
+  async #judgeComputed(before: Settings, next: Chart, edits: readonly string[]): Promise<void> {
+    const after = await this.#settings();
+    if (next.host === this.#chart.host) expect(after.tls).toEqual(before.tls);
+    if (!this.#hasRecord) return;
+    expect(after.salted).toEqual(before.salted);
+    if (!next.hasExtras && edits.every((edit) => edit === "unrelated"))
+      expect(after).toEqual({ ...before, note: after.note });
+  }
+
+  async #settings(): Promise<Settings> {
+    const [secrets = "", configMaps = ""] = await this.#objects();
+    const all = [secrets, configMaps].flatMap((list) => JSON.parse(list));
+    const own = all.filter(({ metadata }) => !metadata.name.startsWith("sh.helm."));
+    return Object.fromEntries(own.map(({ metadata, data }) => [metadata.name, data]));
   }
 
   #judgeValue(object: Record<string, unknown>, place: Place, user: string): void {

@@ -1,4 +1,4 @@
-// The commands of the last release, bundled from the Git history.
+// The commands of earlier releases, bundled from the Git history.
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -9,21 +9,22 @@ import { hasCommit } from "../simulation/machine/earlier-build.ts";
 
 type Run = (args: readonly string[], environment: Readonly<Record<string, string>>) => Promise<Ran>;
 
-const RELEASE = "f27cacb3";
+/** The last release, and one from before all fields had a record. */
+export const RELEASES = ["8797c117", "f27cacb3"] as const;
 const CACHE = "node_modules/.cache";
 const ENTRY = `import * as operations from "./src/commands/cli/operations.ts";
 import { runCli } from "./src/commands/cli/test-host.case.ts";
 export const run = (args, environment) => runCli(args, { operations, environment });`;
 
-let loaded: Run | undefined;
+const loaded = new Map<string, Run>();
 
 /** Undefined in a shallow clone. */
-export function lastRelease(): Run | undefined {
-  if (loaded !== undefined || !hasCommit(RELEASE)) return loaded;
+export function commandsOf(release: string): Run | undefined {
+  if (loaded.has(release) || !hasCommit(release)) return loaded.get(release);
   mkdirSync(CACHE, { recursive: true });
   const root = resolve(mkdtempSync(join(CACHE, "last-release-")));
   try {
-    const input = execFileSync("git", ["archive", RELEASE, "src", "package.json"], { maxBuffer: 2 ** 27 });
+    const input = execFileSync("git", ["archive", release, "src", "package.json"], { maxBuffer: 2 ** 27 });
     execFileSync("tar", ["-x", "-C", root], { input });
     const outfile = join(root, "release.cjs");
     const define = { "import.meta.url": JSON.stringify(import.meta.url) };
@@ -33,12 +34,11 @@ export function lastRelease(): Run | undefined {
       platform: "node",
       outfile,
       define,
-      // The release has an older version of this package.
+      // f27cacb3 has an older version of this package.
       alias: { "tar/parse": "tar" },
       logLevel: "error",
     });
-    loaded = createRequire(import.meta.url)(outfile).run;
-    return loaded;
+    return loaded.set(release, createRequire(import.meta.url)(outfile).run).get(release);
   } finally {
     rmSync(root, { recursive: true });
   }
