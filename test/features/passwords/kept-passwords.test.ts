@@ -809,7 +809,7 @@ describe.skipIf(LACKS_PROGRAMS)("an edit near a generated value", { timeout: 120
     expect((await run("apply DIR --yes")).out).toContain("only the new values with keelson adopt helm/db");
   });
 
-  it.each(LAYOUTS)("waits for another order if no key says who the user is, in %s", async (_, template) => {
+  it.each(LAYOUTS)("waits for another order or owner if no key says who the user is, in %s", async (_, template) => {
     const unnamed = template
       .replaceAll("username:", "tenant:")
       .replaceAll("_NAME:", "_TENANT:")
@@ -818,10 +818,28 @@ describe.skipIf(LACKS_PROGRAMS)("an edit near a generated value", { timeout: 120
     const { write, run, must, apply } = await installed(of("bob carol"));
 
     await apply(of("bob carol dave"));
-    write(of("carol bob dave"));
 
-    expect((await run("apply DIR")).out).toContain("keep each value at its number with keelson adopt helm/db");
+    for (const names of ["bob erin dave", "carol bob dave"]) {
+      write(of(names));
+      expect((await run("apply DIR")).out).toContain("keep each value at its number with keelson adopt helm/db");
+    }
     await must("adopt helm/db", "apply DIR");
+  });
+
+  it("does not wait for a text that all numbered values share, or for one that is only added", async () => {
+    const of = (more: string, v: string): Files =>
+      db(
+        `${RANGE}\n${secret(`account: '{{ $u }}'\nhost: '{{ $.Values.v }}'\npassword: ${PASSWORD}${more}`, "db-{{ $i }}")}{{ end }}\n`,
+        v,
+        { users: ["bob", "carol"] },
+      );
+    const { apply, fields } = await installed(of("", "one"));
+    const { password } = await fields("db-1");
+
+    await apply(of("", "two"));
+    await apply(of("\nmail: '{{ $u }}@a.test'", "two"));
+
+    expect(await fields("db-1")).toMatchObject({ password, host: "two" });
   });
 
   it("gives no user the password in the Secret of another, but keeps it if the only user is renamed", async () => {

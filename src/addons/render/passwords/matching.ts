@@ -9,7 +9,7 @@ import { byField, isFollower, type Past, type Value } from "./value.ts";
 interface Unsettled {
   /** The earlier values that have left their fields. Some have a successor elsewhere. */
   readonly left: readonly Predecessor[];
-  /** The values that may belong to a user who had another index, by the predecessors that they have now. */
+  /** The numbered values that may now have another owner, by the predecessors that they have now. */
   readonly reordered: () => readonly Value[];
 }
 
@@ -21,7 +21,7 @@ export function findPredecessors(values: readonly Value[], past: Past): Unsettle
   followRenames(values, { gone, left, past });
   return {
     left: [...left, ...[...gone.values()].flat()],
-    reordered: () => families.flatMap((family) => (hasUsers(family) ? [] : reorderedIn(family))),
+    reordered: () => families.flatMap((family) => (hasUsers(family) ? [] : renamedIn(family))),
   };
 }
 
@@ -101,21 +101,32 @@ function hasUsers({ own, inUse }: Family): boolean {
   return areDistinct(own.map(userOf)) && areDistinct(inUse.map(({ user }) => user));
 }
 
-/** The values beside a text that was beside another value, and beside no further one. That text may name a user. */
-function reorderedIn({ own, inUse }: Family): readonly Value[] {
-  const before = Map.groupBy(
-    inUse.flatMap(({ part, neighbours = [] }) => [...new Set(neighbours)].map((text) => ({ text, part }))),
-    ({ text }) => text,
+/** The values for which a text that tells them from their siblings has been replaced. That text may name their owner. */
+function renamedIn({ own, inUse }: Family): readonly Value[] {
+  // Copies of one value have one owner.
+  if (new Set(own.map(({ fresh }) => fresh)).size < 2 && new Set(inUse.map(({ part }) => part.value)).size < 2)
+    return [];
+  const now = new Map(
+    [...byField(own)].flatMap(([{ siblings, values, pieces }, all]) => {
+      const neighbours = siblings && neighboursIn(siblings, values.length, pieces);
+      return all.map((value) => [value, new Set(neighbours?.[value.at])] as const);
+    }),
   );
-  const beside = [...byField(own)].flatMap(([{ siblings, values, pieces }, all]) => {
-    const neighbours = siblings && neighboursIn(siblings, values.length, pieces);
-    return all.flatMap((value) => [...new Set(neighbours?.[value.at])].map((text) => ({ text, value })));
+  const sharedBefore = sharedBy(inUse.map(({ neighbours }) => new Set(neighbours)));
+  const sharedNow = sharedBy([...now.values()]);
+  const keyOf = ({ id, part }: Predecessor): string => `${id} ${part.value}`;
+  const earlier = new Map(inUse.map((each) => [keyOf(each), new Set(each.neighbours)]));
+  return [...now].flatMap(([value, texts]) => {
+    const before = (value.predecessor && earlier.get(keyOf(value.predecessor))) ?? texts;
+    const removed = before.difference(texts);
+    const added = texts.difference(before);
+    const isReplaced = removed.size > 0 && added.size > 0;
+    return isReplaced && !(removed.isSubsetOf(sharedBefore) && added.isSubsetOf(sharedNow)) ? value : [];
   });
-  return [...Map.groupBy(beside, ({ text }) => text)].flatMap(([text, [now, ...more]]) => {
-    const [earlier, ...others] = before.get(text) ?? [];
-    if (now === undefined || earlier === undefined || more.length + others.length > 0) return [];
-    return now.value.predecessor?.part.value === earlier.part.value ? [] : now.value;
-  });
+}
+
+function sharedBy([first = new Set<string>(), ...others]: readonly ReadonlySet<string>[]): ReadonlySet<string> {
+  return others.reduce((shared, each) => shared.intersection(each), first);
 }
 
 function userOf({ field, at }: Value): string | undefined {
