@@ -82,6 +82,7 @@ export * from "./loop/index.ts";
 export * from "./situation/index.ts";
 export * from "./state/index.ts";
 export {
+  commitOf,
   failureOfWanted,
   isCommit,
   lackOf,

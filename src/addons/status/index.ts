@@ -8,7 +8,6 @@
 export type { AddonDetails } from "./addon-details.ts";
 export { withGroupedAddons } from "./addon-groups.ts";
 export { checkedSource, offeredObjects } from "./checked-source.ts";
-export { commitOf } from "./condition.ts";
 export { automaticPinOf, pauseReport, pinReport } from "./control-reports.ts";
 export { heldReport } from "./held.ts";
 export {

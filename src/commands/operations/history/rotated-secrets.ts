@@ -1,9 +1,7 @@
 // Keeps a rollback from bringing back a value that someone has replaced in a Secret, since that may be a revoked password.
-import type { Entry } from "../../../addons/index.ts";
+import { commitOf, type Entry, SYSTEM_NAMESPACE } from "../../../addons/index.ts";
 import { givenBy } from "../../../addons/source/index.ts";
-import { SYSTEM_NAMESPACE } from "../../../addons/state/config-maps/index.ts";
 import { type Revision, SECRETS } from "../../../addons/state/secret-storage/index.ts";
-import { commitOf } from "../../../addons/status/index.ts";
 import { throwIfAborted, withTimeout } from "../../../base/async/index.ts";
 import { isKeelsonError, KeelsonError } from "../../../base/errors/index.ts";
 import { defineResource } from "../../../kubernetes/client/index.ts";
