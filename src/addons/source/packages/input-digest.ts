@@ -149,13 +149,23 @@ function chartOf(
     .map(([file, { derive }]) => [file, derive(readerOf(file))]);
 }
 
+/** By the digest of an archive's bytes. Each edit of a package reads all of its files again, and inflating one is the main cost. */
+const ARCHIVES: Map<string, Digest> = new Map();
+const MAX_ARCHIVES = 1_000;
+
 /**
  * Computes a chart archive's digest from the files in it, not from the archive's bytes, because repackaging the same chart
  * changes the timestamps.
  */
 function digestOfArchive(bytes: Uint8Array): Digest {
+  const key = contentDigest(bytes);
+  const known = ARCHIVES.get(key);
+  if (known !== undefined) return known;
   const files = withSubcharts(readChartArchive(bytes, "the chart"));
-  return digestOf(Object.fromEntries([...files].map(([path, content]) => [path, digestOfText(content)])));
+  const digest = digestOf(Object.fromEntries([...files].map(([path, content]) => [path, digestOfText(content)])));
+  if (ARCHIVES.size >= MAX_ARCHIVES) ARCHIVES.clear();
+  ARCHIVES.set(key, digest);
+  return digest;
 }
 
 function digestOfYaml(source: Uint8Array | string): Digest {
