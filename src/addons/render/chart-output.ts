@@ -28,7 +28,15 @@ export function parseHelmOutput(
   return parseOutput(text, file, { interner, isHelm: true, isOptional, mapDocument });
 }
 
+/** What the runs of Helm for one render share. The render and its probe differ in few files. */
+export class ParsedOutput {
+  /** The objects of each file, by its text. */
+  readonly files: Map<string, Promise<readonly ManifestObject[]>> = new Map();
+  crds: ParsedCrds | undefined;
+}
+
 interface OutputContext {
+  readonly parsed?: ParsedOutput | undefined;
   readonly descriptor: Descriptor;
   readonly previous: readonly ManifestObject[] | undefined;
 }
@@ -40,14 +48,17 @@ export class ChartOutput {
   readonly #maxBytes: number;
   readonly #options: ParseOptions;
   readonly #crds: ParsedCrds;
+  readonly #files: ParsedOutput["files"];
 
   /** @param origin the path of the chart's folder, as it appears in each object's `origin.file` */
   constructor(
     origin: string,
-    { descriptor, previous }: OutputContext,
+    { descriptor, previous, parsed = new ParsedOutput() }: OutputContext,
     { root, limits, settings: { memory } }: Workspace,
   ) {
-    this.#crds = memory === undefined ? new ParsedCrds(previous) : new ParsedCrds([], memory.crds);
+    parsed.crds ??= memory === undefined ? new ParsedCrds(previous) : new ParsedCrds([], memory.crds);
+    this.#crds = parsed.crds;
+    this.#files = parsed.files;
     this.#folder = join(root, "output");
     this.#origin = origin;
     this.#maxBytes = limits.outputBytes;
@@ -95,7 +106,12 @@ export class ChartOutput {
     return objects.flat();
   }
 
-  #parse(text: string, file: string): Promise<readonly ManifestObject[]> {
-    return this.#crds.read(text, file, (part) => parseHelmOutput(part, file, this.#options));
+  async #parse(text: string, file: string): Promise<readonly ManifestObject[]> {
+    const parse = (): Promise<readonly ManifestObject[]> =>
+      this.#crds.read(text, file, (part) => parseHelmOutput(part, file, this.#options));
+    // An error names the file, which has another path in a probe.
+    const parsed = this.#files.get(text)?.catch(parse) ?? parse();
+    this.#files.set(text, parsed);
+    return (await parsed).map((object) => ({ ...object, origin: { file, line: 1 } }));
   }
 }

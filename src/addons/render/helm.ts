@@ -18,7 +18,7 @@ import {
   withSubcharts,
 } from "../source/index.ts";
 import { withApiGateway } from "./api-gateway.ts";
-import { ChartOutput } from "./chart-output.ts";
+import { ChartOutput, type ParsedOutput } from "./chart-output.ts";
 import { mayValidate } from "./chart-schemas.ts";
 import { ChartText } from "./chart-text.ts";
 import type { RenderClient } from "./helm-reads.ts";
@@ -41,6 +41,7 @@ export interface ChartContext {
   readonly isUpgrade?: boolean;
   /** The objects of an earlier render of the package. Used only as a cache, so that unchanged CRDs are not parsed again. */
   readonly previous?: readonly ManifestObject[] | undefined;
+  readonly parsed?: ParsedOutput | undefined;
   /** Manifests of the source. Their CRDs tell which fields of a variable take only text. */
   readonly definitions?: readonly ManifestObject[] | undefined;
   /** The render is no upgrade, so a live object keeps the results that Flux gives to its variables. */
@@ -115,7 +116,7 @@ export async function renderChart(
   context: ChartContext,
   workspace: Workspace,
 ): Promise<RenderedChart> {
-  const { client, previous, assumed = NO_APIS } = context;
+  const { client, previous, parsed, assumed = NO_APIS } = context;
   const isUpgrade = context.isUpgrade === true && found.descriptor.spec.renderAs !== "ArgoCD";
   const values = chartValues(found);
   const loaded = await loadChart(found, workspace);
@@ -124,7 +125,7 @@ export async function renderChart(
   const files = withSubcharts(loaded.files);
   const text = new ChartText(files, values);
   const origin = posix.join(found.folder, loaded.base);
-  const output = new ChartOutput(origin, { descriptor: found.descriptor, previous }, workspace);
+  const output = new ChartOutput(origin, { descriptor: found.descriptor, previous, parsed }, workspace);
   const cluster = context.isClientOptional === true && !text.readsCluster ? undefined : client;
   let looksUp = false;
   const run = async (crds: PromisedCrds): Promise<readonly ManifestObject[]> => {

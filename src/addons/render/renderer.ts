@@ -32,7 +32,7 @@ import {
   withStandIns,
   withSubcharts,
 } from "../source/index.ts";
-import { parseHelmOutput } from "./chart-output.ts";
+import { ParsedOutput, parseHelmOutput } from "./chart-output.ts";
 import { ChartText } from "./chart-text.ts";
 import { ChildSlots, PROGRAMS_AT_ONCE } from "./child-slots.ts";
 import { describeShadowed, differences, lastOfEach } from "./compare.ts";
@@ -148,7 +148,8 @@ export class Renderer {
    *
    * @throws KeelsonError with the program's message, on one line and without Secret values
    */
-  async render(found: ValidPackage, context: RenderContext, signal: AbortSignal): Promise<Rendered> {
+  async render(found: ValidPackage, given: RenderContext, signal: AbortSignal): Promise<Rendered> {
+    const context = { ...given, parsed: new ParsedOutput() };
     const { controller, unlink } = linkedController(signal);
     const started = this.#startEarly(found, context, controller.signal).catch(() => undefined);
     try {
@@ -166,12 +167,20 @@ export class Renderer {
    * @throws KeelsonError as {@link render} does
    */
   async probe(found: ValidPackage, options: ProbeOptions, signal: AbortSignal): Promise<Probe> {
-    const { client, markers, masks, isUpgrade = false, previous, definitions, keepsLiveResults } = options;
+    const { client, markers, masks, isUpgrade = false, previous, parsed, definitions, keepsLiveResults } = options;
     const hasValues = masks && confidentialValues(found).length > 0;
     const input = hasValues ? withStandIns(found) : found;
     const loaded = await this.load(input, signal);
     const lookups = new ProbeLookups(client, { ...options, namespace: found.descriptor.metadata.namespace });
-    const context = { client: lookups.client, isUpgrade, previous, definitions, keepsLiveResults, isTwin: masks };
+    const context = {
+      client: lookups.client,
+      isUpgrade,
+      previous,
+      parsed,
+      definitions,
+      keepsLiveResults,
+      isTwin: masks,
+    };
     const { objects, hooks } = await this.#unmasked(probeOf(input, loaded, markers), context, signal).catch(
       (error: unknown) => {
         if (!masks || !isKeelsonError(error) || isAborted(error) || isOwnError(error)) throw error;
