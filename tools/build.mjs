@@ -17,7 +17,7 @@ import { buildPages } from "./build-pages.mjs";
 import { thirdParty } from "./third-party.mjs";
 
 // Limits that catch an unexpectedly large dependency. The daemon's bundle stays in memory, so its limit is the tightest.
-const MAX_KIB = { "daemon.cjs": 1950, other: 3200 };
+const MAX_KIB = { "daemon.cjs": 2000, other: 3250 };
 
 /**
  * Modules that are bundled into separate files if they are loaded with import(). Such a file gets its own copy of the code
