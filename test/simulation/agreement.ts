@@ -19,7 +19,7 @@ const EVENTS: Readonly<Record<NoticeEvent, readonly Cause["kind"][] | undefined>
   "rolled-back": ["rollback", "pin"],
   "needs-confirmation": ["held"],
   "not-ready": undefined,
-  expiring: [],
+  expiring: undefined,
   rejected: [],
   ended: [],
 };
