@@ -111,7 +111,7 @@ function isBeforeTrial(reason: Reason | undefined): boolean {
 }
 
 function isWorthWaiting(
-  { packages, health, commits }: SetParts,
+  { engine, packages, health, commits }: SetParts,
   { changeLog, limitMs, awaitsReadiness }: IdleOptions,
 ): boolean {
   if (packages.isBusy || commits.isBusy) return true;
@@ -137,7 +137,10 @@ function isWorthWaiting(
   }
   if (!awaitsReadiness) return false;
   if (health.upgrades.some(({ suspended }) => suspended === undefined)) return true;
-  return health.unreadyAddons().some(({ isTemporary }) => isTemporary);
+  const unready = health.unreadyAddons();
+  if (unready.length > 0) return unready.some(({ isTemporary }) => isTemporary);
+  // A ready successor is healthy a few seconds later.
+  return engine.plan().waiting.some(({ filter }) => filter === "successor-not-ready");
 }
 
 /** Whether a desired object is waiting for a CRD that another one declares or brings about. */
