@@ -356,5 +356,8 @@ function causeOfWait(survey: Survey, other: Named, item: Item | undefined): Caus
 function ifUnhealthy(situation: Situation, { key, owner }: Candidate): Verdict | undefined {
   if (owner === undefined || owner.addon.history.at(-1)?.wasHealthy === true) return undefined;
   if (situation.cluster.willApply !== undefined || waitsOnlyFor(situation, owner, key)) return undefined;
-  return fallbackOf(owner)?.version.manifests.members.has(key) === true ? because("unhealthy", owner.name) : undefined;
+  const isNeeded = fallbackOf(owner)?.version.manifests.members.has(key) === true;
+  return isNeeded && situation.cluster.hasUnreadySuccessor?.(key) !== true
+    ? because("unhealthy", owner.name)
+    : undefined;
 }

@@ -131,6 +131,11 @@ export interface ClusterView {
   blockedBy(key: ObjectKey): readonly ObjectKey[];
   /** The objects that a webhook denies because this one exists, such as an Ingress with the same host. Default: none. */
   deniedBeside?(key: ObjectKey): readonly ObjectKey[];
+  /**
+   * Whether a removed custom resource has an unready one of its kind in its add-on, in which only such successors are unready.
+   * It may be what keeps that one from becoming ready, as with two Certificates for one Secret.
+   */
+  hasUnreadySuccessor?(key: ObjectKey): boolean;
   /** Whether a DaemonSet's trial can begin. Default: it can. */
   trialOutlookOf?(key: ObjectKey): TrialOutlook;
   /** Whether a DaemonSet that the state does not have is in the middle of a trial. True until that is known. Default: no. */

@@ -1,7 +1,7 @@
 // Answers the core's questions about the cluster from the engine's rows.
 import { type Engine, type ObjectRow, requestedAddresses, takenAddress } from "../../engine/index.ts";
 import { treeOf } from "../../kubernetes/manifest/index.ts";
-import { parseRefKey } from "../../kubernetes/object/index.ts";
+import { groupKindKey, isDefinedByCrd, parseRefKey } from "../../kubernetes/object/index.ts";
 import type { ClusterView, Member, State } from "../decide/index.ts";
 import { namesPredecessor } from "./predecessors.ts";
 
@@ -56,6 +56,7 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
       failed ??= [...engine.objects].filter(({ failure }) => failure !== undefined);
       return failed.flatMap((row) => (isDeniedBeside(state, row, key) ? row.key : []));
     },
+    hasUnreadySuccessor: (key) => hasUnreadySuccessor(state, rowOf, key),
     ...(ports.trialOutlookOf && { trialOutlookOf: ports.trialOutlookOf }),
     ...(ports.mayBeOnTrial && { mayBeOnTrial: ports.mayBeOnTrial }),
     outcomeOf: ports.outcomeOf,
@@ -64,6 +65,19 @@ export function clusterView(state: State, ports: ClusterPorts): Omit<ClusterView
     rulingOn: ports.rulingOn,
     checkResultOf: ports.checkResultOf,
   };
+}
+
+function hasUnreadySuccessor({ inventory }: State, rowOf: ClusterPorts["rowOf"], predecessor: string): boolean {
+  if (!isDefinedByCrd(parseRefKey(predecessor))) return false;
+  const kindOf = (key: string): string => groupKindKey(parseRefKey(key));
+  const own = [...inventory].filter(([, { addon }]) => addon === inventory.get(predecessor)?.addon);
+  const removed = new Set(
+    own.flatMap(([key, { removal }]) => (removal !== undefined && isDefinedByCrd(parseRefKey(key)) ? kindOf(key) : [])),
+  );
+  const unready = own.flatMap(([key, { removal }]) =>
+    removal === undefined && (rowOf(key)?.live?.readiness ?? "Current") !== "Current" ? kindOf(key) : [],
+  );
+  return unready.includes(kindOf(predecessor)) && unready.every((kind) => removed.has(kind));
 }
 
 type Wish = readonly [service: string, address: string];

@@ -12,8 +12,6 @@ export interface OperatorRule {
   readonly each?: string;
   /** Kinds that the resource needs without naming them. */
   readonly needs?: readonly string[];
-  /** The resource is unready for as long as another one that it replaces exists. */
-  readonly isExclusive?: true;
 }
 
 const READY = ["condition=Ready"];
@@ -94,7 +92,6 @@ export const OPERATOR_RULES: readonly OperatorRule[] = [
     kinds: ["CiliumLoadBalancerIPPool"],
     when: ["condition=cilium.io/PoolConflict=False"],
     isOptional: true,
-    isExclusive: true,
   },
 ];
 

@@ -121,11 +121,12 @@ describe("a removed CSIDriver", () => {
 describe("a predecessor whose successor is ready", () => {
   const ago = (seconds: number): string => new Date(Date.now() - seconds * 1_000).toISOString().replace(/\.\d+/, "");
 
-  it.each([
+  it.each<[string, { ready: number; started: number; flags?: string }, string]>([
     ["has only just started", { ready: -60, started: -60 }, "old beside"],
     ["has only just restarted", { ready: 60, started: -60 }, "old beside"],
     ["has been ready for a minute", { ready: 60, started: 60 }, ""],
-  ])("with a Pod that %s leaves %#", async (_, { ready, started }, expected) => {
+    ["has just started, and is awaited", { ready: 5, started: 5, flags: " --wait" }, ""],
+  ])("with a Pod that %s leaves %#", { timeout: 60_000 }, async (_, { ready, started, flags = "" }, expected) => {
     const old = [workload("old", {}, "DaemonSet"), config("beside")] as const;
     const next = workload("new", {}, "DaemonSet");
     const { release, setReady, left, run, create, patch } = await running(old);
@@ -141,9 +142,29 @@ describe("a predecessor whose successor is ready", () => {
     await patch(pod, { status }, { subresource: "/status" });
     await setReady(next);
 
-    const { out } = await run("apply DIR");
+    const { out } = await run(`apply DIR${flags}`);
 
     expect(await left(...old)).toBe(expected);
     expect(out.includes("none of its Pods has been ready for 10s")).toBe(expected !== "");
+  });
+});
+
+describe("a renamed resource that is unready in an upgrade that may be rolled back", { timeout: 60_000 }, () => {
+  it.each([
+    ["lets its predecessor go", [], ""],
+    ["keeps its predecessor while a workload is unready too", [workload("w")], "old"],
+  ])("%s", async (_, others, expected) => {
+    const old = resource("Widget", "old");
+    const annotations = { "keelson.dev/ready-when": "condition=Ready" };
+    const next = withMetadata(resource("Widget", "new"), { annotations });
+    const { run, write, left } = await running([old], ["Widget"]);
+    await run("apply DIR --rollback-after=30s --wait");
+    write({
+      "app/release.yaml": [config("always"), next, ...others].map((each) => JSON.stringify(each)).join("\n---\n"),
+    });
+
+    await run("apply DIR --rollback-after=30s");
+
+    expect(await left(old)).toBe(expected);
   });
 });

@@ -2,7 +2,6 @@ import { addonOf, type ManifestObject } from "../../../kubernetes/manifest/index
 import {
   describeRef,
   equalJson,
-  groupKindKey,
   parseRefKey,
   READY_WHEN_ANNOTATION,
   reachable,
@@ -144,13 +143,7 @@ export class ResourceRules {
       return "its manifest has not changed since an earlier Keelson, which did not check this";
     if (row.live.inferred === "no-status" && !this.#awaitsStatus(row))
       return `no controller has written its status; to wait for one, set ${READY_WHEN_ANNOTATION}`;
-    const { ref } = row.desired;
-    const isReplacing =
-      operatorRulesOf(ref).some(({ isExclusive }) => isExclusive) &&
-      view
-        .itemsOf(item?.addon ?? "")
-        .some(([key, { removal }]) => removal !== undefined && groupKindKey(parseRefKey(key)) === groupKindKey(ref));
-    return isReplacing ? `the ${ref.kind} that it replaces is not deleted yet` : undefined;
+    return undefined;
   }
 
   #awaitsStatus(row: DesiredRow): boolean {
