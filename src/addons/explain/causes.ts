@@ -15,6 +15,7 @@ import type {
   VerdictReport,
 } from "./entries.ts";
 import type { ReasonKind } from "./explanation.ts";
+import { remedyOfCrd } from "./refusals.ts";
 import { canConfirm, describeItems, explainRemovals, type HeldItem } from "./removals.ts";
 import { explainFinding } from "./verdicts.ts";
 
@@ -291,7 +292,9 @@ function ofObjects({ objects, held }: Status, now: number): readonly Cause[] {
     const cause = awaiting(ofObject(entry, now), [entry]);
     // A held change counts as a failed object, but needs a confirmation instead of a fix.
     if (state !== "failed" || heldChanges.has(refKey(object))) return cause;
-    return { ...cause, state, next: addon === undefined ? [checkFix()] : [checkFix(addon), retry(addon)] };
+    const next = addon === undefined ? [checkFix()] : [checkFix(addon), retry(addon)];
+    const remedy = remedyOfCrd(object, entry.file);
+    return { ...cause, state, next, ...(remedy !== undefined && { remedy }) };
   });
 }
 

@@ -41,3 +41,15 @@ it("prints a command with the reader's source, and keeps names as text", () => {
     "keelson plan '/my addons' '$(id)' --overrides /etc/site --set edge",
   );
 });
+
+it.each([
+  ["app/chart/crds/a.yaml", true],
+  ["app/chart/templates/a.yaml", false],
+])("names crds: Skip for a rejected CRD of %s: %s", (file, expected) => {
+  const key = "CustomResourceDefinition.apiextensions.k8s.io//routes.a.test";
+  const rejections = [{ key, file, line: 1, message: "denied", fields: [] }];
+
+  const { detail } = explain({ kind: "refused", rejections, digest: "0" }, { name: "app" });
+
+  expect(detail?.includes("crds: Skip")).toBe(expected);
+});

@@ -4,6 +4,7 @@ import type { PinFacts, Reason, Rejection } from "../decide/index.ts";
 import { describeRollback } from "../state/config-maps/control.ts";
 import { checkFix, commandLine, resume, retry, seeVersions, seeWhy, skipCheck, unpause } from "./commands.ts";
 import type { Explanation, Observation, Subject } from "./explanation.ts";
+import { remedyOfCrd } from "./refusals.ts";
 
 type AnyReason = Reason | Observation;
 type Of<K extends AnyReason["kind"]> = Extract<AnyReason, { readonly kind: K }>;
@@ -209,9 +210,10 @@ function beforeTrial({ key, why }: Of<"before-trial">): Explanation {
 }
 
 function describeRejections(rejections: readonly Rejection[]): string {
-  const objects = rejections.map(
-    ({ key, file, line, message }) => `${file}:${line}: ${describeRef(parseRefKey(key))}: ${message}`,
-  );
+  const objects = rejections.map(({ key, file, line, message }) => {
+    const ref = parseRefKey(key);
+    return [`${file}:${line}: ${describeRef(ref)}: ${message}`, remedyOfCrd(ref, file) ?? []].flat().join(". ");
+  });
   return abridged(objects, SHOWN_REJECTIONS).join("; ");
 }
 

@@ -1,5 +1,8 @@
 // The words and the way on for each refused change of a package. Pure.
+
 import { assertNever } from "../../base/errors/index.ts";
+import { isFromCrds } from "../../kubernetes/manifest/index.ts";
+import type { ObjectRef } from "../../kubernetes/object/index.ts";
 import { abridged } from "../../kubernetes/object/index.ts";
 import type { Refusal } from "../decide/index.ts";
 import { describeManager, stepsToStop } from "./managers.ts";
@@ -80,4 +83,11 @@ function ofPassword({ field, cause, other, isTakeOver }: Of<"password">, name: s
       ? "or set the password in the chart's values"
       : `set the password in the chart's values, or replace all generated values with keelson refresh ${name} --new-passwords`;
   return `package ${name} keeps its generated values, but ${field} ${CAUSES[cause]}${cause === "replaces" ? doubt : ""}. Nothing was written: ${remedies[cause] ?? ""}undo the edit, ${last}`;
+}
+
+/** The way on if the API server rejects a CRD of a chart's `crds/`. Many charts carry an older copy of another project's CRDs. */
+export function remedyOfCrd({ kind }: ObjectRef, file = ""): string | undefined {
+  return kind === "CustomResourceDefinition" && isFromCrds({ origin: { file } })
+    ? "If another tool owns this CRD, set crds: Skip in the package's descriptor."
+    : undefined;
 }
