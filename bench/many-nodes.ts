@@ -27,6 +27,7 @@ interface PodOfNode {
 }
 
 export const NAMESPACE = "kube-system";
+const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 const APPS = `/apis/apps/v1/namespaces/${NAMESPACE}`;
 /** A rollout replaces this share of the Pods in each step. */
 const STEP = 1 / 30;
@@ -86,6 +87,7 @@ export class ManyNodes {
   readonly #reported: Map<string, string> = new Map();
   readonly #client: ApiClient;
   readonly #etcdPort: number;
+  #trialNode: string | undefined;
   #ticks = 0;
 
   constructor(client: ApiClient, etcdPort: number, daemonSets: readonly string[]) {
@@ -99,15 +101,6 @@ export class ManyNodes {
     for (let at = 0; at < count; at += 1) this.#nodes.set(`node-${at}`, Date.now() - DAY_MS);
     await this.#write([...this.#nodes].map(([name, at]) => node(name, at)));
     await this.#write(times(otherPods, (at) => this.#otherPod(at)));
-    const tests = `/api/v1/namespaces/${NAMESPACE}/pods?watch=1&labelSelector=!app`;
-    await this.#client.watch(tests, ({ type, object }) => {
-      const path = `/api/v1/namespaces/${NAMESPACE}/pods/${object.metadata.name}/status`;
-      if (type === "ADDED") this.#patch(path, { podIP: "10.0.0.1" }).catch(() => undefined);
-    });
-    const leaving = `/api/v1/namespaces/${NAMESPACE}/pods?watch=1&labelSelector=app`;
-    await this.#client.watch(leaving, ({ type, object: { metadata } }) => {
-      if (type === "DELETED" || "deletionTimestamp" in metadata) this.#deleted.add(metadata.uid);
-    });
   }
 
   /** On a node whose name starts with `broken`, no Pod becomes ready. */
@@ -124,6 +117,7 @@ export class ManyNodes {
   }
 
   async tick(): Promise<void> {
+    await this.#followTrial();
     for (const [name, pods] of this.#pods) {
       const live = await this.#client.find(`${APPS}/daemonsets/${name}`);
       if (live !== undefined) await this.#control(live as DaemonSet, pods);
@@ -134,6 +128,20 @@ export class ManyNodes {
   versionsOf(name: string): ReadonlyMap<string, number> {
     const groups = Map.groupBy(this.#pods.get(name)?.values() ?? [], ({ hash }) => hash);
     return new Map([...groups].map(([hash, pods]) => [hash, pods.length]));
+  }
+
+  /** Gives each test Pod an address, and notes the Pods that are deleted on its node. */
+  async #followTrial(): Promise<void> {
+    const list = async (query: string): Promise<readonly Live[]> =>
+      JSON.parse((await this.#client.send({ method: "GET", path: `${PODS}?${query}` })).body).items;
+    for (const { metadata, spec } of await list("labelSelector=!app")) {
+      this.#trialNode = (spec as { readonly nodeName?: string }).nodeName;
+      // Keelson may have deleted it meanwhile.
+      await this.#patch(`${PODS}/${metadata.name}/status`, { podIP: "10.0.0.1" }).catch(() => undefined);
+    }
+    if (this.#trialNode === undefined) return;
+    for (const { metadata } of await list(`fieldSelector=spec.nodeName=${this.#trialNode}`))
+      if ("deletionTimestamp" in metadata) this.#deleted.add(metadata.uid);
   }
 
   async #control({ metadata, spec }: DaemonSet, pods: Map<string, PodOfNode>): Promise<void> {
