@@ -117,7 +117,7 @@ it("shows a secret in no output, wherever it is planted", { timeout: 120_000 }, 
     "diff 1 2 -o json",
     "show 1 -o yaml",
     "show 2 -o json",
-    "rollback app 1 --dry-run",
+    "rollback app 1 --dry-run --restore-secrets",
   );
 
   // An operator copies the spec, and someone edits the field of a secret key.
