@@ -23,6 +23,8 @@ describeWithNodes("the trial of a network add-on", { forKubeadm: 3 }, (cluster) 
     await admin.follow("Create the cluster");
     await join("node-2");
     await admin.sh(`echo '${PROXY_CONFIGURATION}' >>kubeadm.yaml`);
+    // Without a port in its configuration, flannel would keep the wrong one after a rollback.
+    await admin.sh(`sed -i 's/"Type": "vxlan"/"Type": "vxlan", "Port": 8472/' kube-flannel.yml`);
     await admin.follow("Add the add-ons");
     for (const addon of Object.keys(ADD_ONS)) {
       const annotations = "keelson.dev/first-node=20s keelson.dev/rollback-after=3m";
@@ -36,12 +38,7 @@ describeWithNodes("the trial of a network add-on", { forKubeadm: 3 }, (cluster) 
   }, 900_000);
 
   it.each([
-    [
-      "flannel",
-      "sends its packets to another port",
-      's/"Type": "vxlan"/"Type": "vxlan", "Port": 8473/',
-      "by its address",
-    ],
+    ["flannel", "sends its packets to another port", "s/8472/8473/", "by its address"],
     ["kube-proxy", "cannot reach the API server", "s/:6443/:6444/", "through a new Service"],
   ] as const)("keeps a %s that %s on one node, and rolls it back", async (addon, _, edit, way) => {
     const { file, pods } = ADD_ONS[addon];
