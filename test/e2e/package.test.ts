@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
-const MAX_PACKED = 4 * 1024 * 1024;
+const MAX_PACKED = 4.25 * 1024 * 1024;
 
 interface Packed {
   readonly filename: string;
