@@ -29,6 +29,7 @@ interface Run {
 type Unfinished = { readonly kind: "pending" } | { readonly kind: "rejected" | "no-address"; readonly why: string };
 
 const SERVICES = defineResource("v1", "Service", "services");
+const ROLE_LABEL = "keelson.dev/network-test-role";
 const WITHIN_MS = 10_000;
 /** A node may have to pull the image. */
 const STARTS_WITHIN_MS = 2 * 60_000;
@@ -170,7 +171,7 @@ export class TrafficTest {
         ],
       },
     };
-    const labels = { [TEST_ANNOTATION]: this.#name, [`${TEST_ANNOTATION}-role`]: role };
+    const labels = { [TEST_ANNOTATION]: this.#name, [ROLE_LABEL]: role };
     const created = await this.#create(term, PODS, { metadata: { name: `${this.#name}-${role}`, labels }, spec });
     run.createdAt[role] = this.#clock.monotonic();
     return typeof created === "string" ? { kind: "rejected", why: `a test Pod was rejected: ${created}` } : PENDING;
