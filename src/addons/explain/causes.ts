@@ -260,10 +260,12 @@ function outlookOf({ revision, rollbackAfter, suspended }: UpgradeReport): strin
     : `not rolled back, because ${suspended}`;
 }
 
-function ofVerdict({ addon, verdict, findings }: VerdictReport, record: Addon | undefined): readonly Cause[] {
+function ofVerdict({ addon, verdict, findings, more }: VerdictReport, record: Addon | undefined): readonly Cause[] {
   const next = verdict === "failed" && record?.canRollBack ? [rollBack(addon)] : [];
   return findings.map((finding) => {
-    const { title, detail, remedy } = explainFinding(finding);
+    const { title, detail, remedy: own } = explainFinding(finding);
+    const isLast = more !== undefined && finding === findings.at(-1);
+    const remedy = isLast ? `${own}\nNot shown until these have ended: ${more} more.` : own;
     const words = worded(title, detail);
     return { kind: verdict, addon, ...words, text: `${words.text}\n${remedy}`, remedy, object: finding.object, next };
   });

@@ -186,6 +186,8 @@ export interface VerdictReport {
   readonly verdict: "failed" | "unproven";
   /** The first few reasons. */
   readonly findings: readonly VersionFinding[];
+  /** The number of the other reasons. */
+  readonly more?: number;
 }
 
 /** A finding: the reason why one prune rule blocks or delays an object's deletion. */

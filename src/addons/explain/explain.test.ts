@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Reason } from "../decide/index.ts";
 import { checkFix } from "./commands.ts";
-import { commandLine, explain, type Observation } from "./index.ts";
+import { causesOf, commandLine, explain, type Observation } from "./index.ts";
 
 const PIN = { addon: "dns/", revision: 7, by: "alice", reason: undefined };
 const commandsOf = (reason: Reason | Observation): string[] =>
@@ -52,4 +52,16 @@ it.each([
   const { detail } = explain({ kind: "refused", rejections, digest: "0" }, { name: "app" });
 
   expect(detail?.includes("crds: Skip")).toBe(expected);
+});
+
+it("counts the findings of a verdict that the status leaves out", () => {
+  const object = { group: "apps", kind: "Deployment", namespace: "n", name: "w" };
+  const verdicts = [
+    { addon: "a", revision: 2, verdict: "unproven", findings: [{ kind: "template", object }], more: 2 },
+  ];
+  const status = { problems: [], objects: [], held: { objects: [] }, verdicts } as unknown as Parameters<
+    typeof causesOf
+  >[0];
+
+  expect(causesOf(status, { now: 0 })[0]?.text).toContain("Not shown until these have ended: 2 more.");
 });

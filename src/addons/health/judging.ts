@@ -147,6 +147,7 @@ export class Judging {
             revision: record.revision,
             verdict: found.verdict,
             findings: found.findings.slice(0, SHOWN_FINDINGS),
+            ...(found.findings.length > SHOWN_FINDINGS && { more: found.findings.length - SHOWN_FINDINGS }),
           }
         : [];
     });
