@@ -23,7 +23,7 @@ describe("the judge", { timeout: IS_NIGHTLY ? 1_800_000 : 180_000 }, () => {
     const record: Record<string, number | null> = JSON.parse(readFileSync(RECORD, "utf8"));
     const played = Object.entries(record).filter(([, seed]) => seed !== null);
 
-    expect(Object.keys(record), "run tools/judge --rules").toEqual(mutants.sort());
+    expect(Object.keys(record), "run tools/judge --rules").toEqual(mutants.toSorted());
     expect(played.filter(([mutant, seed]) => !isNoticed(mutant, seed!))).toEqual([]);
     expect([...new Set(played.map(([, seed]) => seed!))].filter((seed) => isNoticed("none", seed))).toEqual([]);
   });

@@ -35,7 +35,7 @@ function search(): void {
 function searchRules(): void {
   const { mutants, isNoticed } = buildJudgeMutants();
   const record = Object.fromEntries(
-    mutants.sort().map((mutant) => [mutant, seeds.find((seed) => isNoticed(mutant, seed)) ?? null]),
+    mutants.toSorted().map((mutant) => [mutant, seeds.find((seed) => isNoticed(mutant, seed)) ?? null]),
   );
   writeFileSync(RECORD, `${JSON.stringify(record, undefined, 2)}\n`);
   for (const [mutant, seed] of Object.entries(record)) if (seed === null) print(`No history notices ${mutant}`);
