@@ -58,7 +58,13 @@ const previewUnderNewLeader: StepKind["play"] = async (simulation, _, { how = ""
     const brief = out.replace(/^\+ added (\S+ \S+).*(?:\n .*)*/gm, (block, object) =>
       `+ ${object}/${/stamp: (\S+)/.exec(block)?.[1]}`.replace(/(?<=\w) /, "/"),
     );
-    return `the changes [${brief.match(/(?<=^ *)[-+] \S+$/gm)?.sort() ?? ""}]`;
+    // A removed chart's generated Secret is a leftover. The stored state cannot show that nobody has deleted it.
+    const isGuessed = (change: string): boolean =>
+      situation === "removed" &&
+      `${out}${err}`.includes("No complete plan") &&
+      /^\+ Secret\/.*-generated\//.test(change);
+    const changes = brief.match(/(?<=^ *)[-+] \S+$/gm)?.filter((change) => !isGuessed(change));
+    return `the changes [${changes?.sort() ?? ""}]`;
   };
   const release = await prepare(addon, situation);
   const before = await preview();
