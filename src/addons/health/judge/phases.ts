@@ -128,7 +128,10 @@ function crashesOf(
 function isSeen(record: VersionRecord, facts: Facts): boolean {
   return record.subjects.filter(isPodSubject).every((subject) => {
     const { counts, pods, unread, ignoresConfig } = facts.objectOf(subject.key) ?? {};
-    const hasPods = pods !== undefined && !(subject.hasRun && ownPodsOf(subject, record, facts)?.pods.length === 0);
+    // A simulated workload, as in the sandbox, is ready without any Pod.
+    const isSimulated = pods?.pods.length === 0 && pods.ready > 0;
+    const isGone = subject.hasRun === true && !isSimulated && ownPodsOf(subject, record, facts)?.pods.length === 0;
+    const hasPods = pods !== undefined && !isGone;
     const isNeedless = counts?.wanted === 0 || (subject.kind === "config" && ignoresConfig === true);
     return isNeedless || hasPods || (unread?.isForbidden === true && !facts.needsEvidence);
   });
